@@ -1,6 +1,6 @@
 # The Roles that redisctl needs. Every command needs redisctl-view. Add these for:
 #
-#   redisctl-switch     failover, heal, return-home, evacuate, guard, resume, abort, harden --apply
+#   redisctl-switch     failover, heal, return-home, evacuate, guard, resume, abort, harden --apply, harden --remove
 #   redisctl-fence      guard --failover-after, failover --delete-old-pod, a faster failover on Bitnami (with redisctl-switch)
 #   redisctl-drain      a guard that handles drains, guard --master-service (with redisctl-switch)
 #   redisctl-rebuild    rebuild (with redisctl-switch)
@@ -95,7 +95,7 @@ rules:
   resources: [leases]
   verbs: [get, create, update]
 # To point the Services at the new master, and to record their original selectors in an annotation.
-# To restrict this, add resourceNames: [my-redis, my-redis-master]. Not needed with --keep-services.
+# To restrict this, add resourceNames: [my-redis, my-redis-master, my-redis-headless]. Not needed with --keep-services.
 - apiGroups: [""]
   resources: [services]
   verbs: [get, patch]
@@ -107,10 +107,15 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, patch]
-# Only if probes or start scripts name the initial master, as in Bitnami's chart without Sentinel: to patch them until
-# return-home. A patched script can run any command in the pods. To restrict this, add resourceNames: [my-redis-health, my-redis-scripts].
+# On a chart that always starts the same pod as the master: to patch its start and its probes until return-home. A patched
+# file can run any command in the pods. To restrict this, add resourceNames: [my-redis-health, my-redis-scripts].
 - apiGroups: [""]
   resources: [configmaps]
+  verbs: [patch]
+# Only for Bitnami's chart without Sentinel: to keep an upgrade from restarting the initial master after a failover.
+# To restrict this, add resourceNames: [my-redis-master].
+- apiGroups: [apps]
+  resources: [statefulsets]
   verbs: [patch]
 # To warn about a drain that is in progress. Optional, as is a ClusterRole with `get` on nodes for the same check.
 - apiGroups: [policy]
@@ -146,8 +151,8 @@ kind: Role
 metadata:
   name: redisctl-fence
 rules:
-# To delete the dead master's pod before another node is promoted. To restrict this, add
-# resourceNames: [my-redis-0, my-redis-1, my-redis-2].
+# To delete the dead master's pod before another node is promoted, and to replace the old master's pod on sb-helm-charts
+# instead of isolating it. To restrict this, add resourceNames: [my-redis-0, my-redis-1, my-redis-2].
 - apiGroups: [""]
   resources: [pods]
   verbs: [delete]

@@ -17,8 +17,9 @@ bool is_entry_of_redisctl(const nlohmann::json& entry) {
     return text_at(entry, "manager") == "redisctl" && text_at(entry, "subresource").empty();
 }
 
-bool is_applied_by_helm(const nlohmann::json& entry) {
-    return text_at(entry, "manager") == "helm" && text_at(entry, "operation") == "Apply";
+// A release of Helm 3 counts too, because Helm 4 may apply it server-side later.
+bool is_entry_of_helm(const nlohmann::json& entry) {
+    return text_at(entry, "manager") == "helm";
 }
 
 // Helm takes such a Service back when the hardening is removed, and may apply it server-side by then.
@@ -29,7 +30,7 @@ bool is_hardened_for_helm(const nlohmann::json& metadata) {
 bool is_shared_with_helm(const nlohmann::json& object) {
     const nlohmann::json& metadata = member(object, "metadata");
     const nlohmann::json& entries = list_at(metadata, "managedFields");
-    return (std::ranges::any_of(entries, is_applied_by_helm) || is_hardened_for_helm(metadata)) &&
+    return (std::ranges::any_of(entries, is_entry_of_helm) || is_hardened_for_helm(metadata)) &&
            std::ranges::any_of(entries, is_entry_of_redisctl);
 }
 
@@ -67,7 +68,7 @@ Result<void> try_to_give_up_fields(Client& client, const std::string& path, cons
 void note_patched_object(Client& client, const Question& patch, std::string_view object) {
     const bool is_subresource = patch.access.resource.find('/') != std::string::npos;
     const auto mentions = [&](std::string_view text) { return object.find(text) != std::string_view::npos; };
-    if (is_subresource || (!mentions("\"Apply\"") && !mentions(hardening_annotation))) return;
+    if (is_subresource || (!mentions("\"helm\"") && !mentions(hardening_annotation))) return;
     const Result<nlohmann::json> parsed = read_object(object, "", true);
     if (parsed && is_shared_with_helm(*parsed))
         client.shared_with_helm[patch.path.substr(0, patch.path.find('?'))] = patch.access;

@@ -26,6 +26,7 @@ bool promotes_target(const changes::Step& step) {
 // A switch reverts its temporary settings. In a heal, a changed setting or label is the repair itself.
 bool is_worth_a_line(const changes::Step& step, const changes::Plan& plan) {
     if (has_action<changes::DeletePod, changes::PatchScripts>(step)) return true;
+    if (has_action<changes::SetPartition, changes::SetIsolation, changes::ReplacePod>(step)) return true;
     if (plan.is_switch()) return false;
     return has_action<changes::PatchLabel>(step) || step.id.starts_with("give-back") ||
            step.id.starts_with("unpause") || step.id.starts_with("replicate-over-tls");

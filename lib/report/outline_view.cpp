@@ -17,8 +17,8 @@ namespace {
 using changes::OutlineLine;
 
 std::string_view purpose_label(changes::Purpose purpose) {
-    constexpr std::array labels{"Stop writes", "Detach",       "Save data", "Stop master", "Promote",
-                                "Repoint",     "Move clients", "Notify",    "Disconnect",  "Configure"};
+    constexpr std::array labels{"Stop writes",  "Detach", "Save data",  "Stop master", "Promote", "Repoint",
+                                "Move clients", "Notify", "Disconnect", "Configure",   "Protect", "Save roles"};
     return labels.at(static_cast<size_t>(purpose));
 }
 

@@ -121,8 +121,8 @@ class Golden(ScreenTest):
         self.check("heal-apply", "heal --keep redis-0 --apply")
 
     def test_step(self) -> None:
-        self.install("sb")
-        self.check("failover-step", "failover --promote redis-1 --step --yes")
+        self.install("ismaster")
+        self.check("failover-step", "failover --promote redis-node-1 --step --yes")
 
     def test_the_values_of_a_guard(self) -> None:
         self.install("sb")

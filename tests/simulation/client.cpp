@@ -243,7 +243,7 @@ Result<void> SimulatedClient::annotate(const std::string& name, const std::map<s
     return end_api_change();
 }
 
-Result<void> SimulatedClient::delete_pod(const std::string& name, const std::string& uid) {
+Result<void> SimulatedClient::delete_pod(const std::string& name, const std::string& uid, kube::Grace /*grace*/) {
     TRY(begin_api_request());
     const size_t node = node_at(name).value();
     if (uid != uid_of(model, node)) return fail(ErrorCode::conflict, "the pod has another UID");

@@ -54,7 +54,7 @@ class SimulatedClient final : public changes::StubInstanceClient {
     Result<void> annotate(const std::string& name, const std::map<std::string, std::string>& values) override;
     Result<kube::ConfigMapTexts> config_map(const std::string&) override { return kube::ConfigMapTexts{}; }
     Result<void> patch_config_map(const std::string&, const std::vector<kube::PatchOp>&) override { return {}; }
-    Result<void> delete_pod(const std::string& name, const std::string& uid) override;
+    Result<void> delete_pod(const std::string& name, const std::string& uid, kube::Grace grace) override;
     Result<std::vector<kube::EndpointSlice>> endpoints(const std::string& name) override;
     Result<void> await_endpoints(const std::string& name, const EndpointsPredicate& predicate,
                                  Deadline deadline) override;

@@ -14,7 +14,7 @@ from program import REDISCTL, VERSION, environment
 
 ROOT = Path(__file__).resolve().parents[2]
 UPDATE = os.environ.get("UPDATE_GOLDEN") == "1"
-WRITTEN_REFERENCE = "acl-rules", "backups", "changes", "compatibility", "guard", "hardening", "merging", "status"
+WRITTEN_REFERENCE = "acl-rules", "backups", "changes", "compatibility", "guard", "hardening", "merging", "status", "stock-charts"
 HAND_WRITTEN = {*(ROOT / f"docs/reference/{name}.md" for name in WRITTEN_REFERENCE), ROOT / "packaging/helm/files/dashboard.json"}
 PATH = f"{REDISCTL.parent}:{os.environ['PATH']}"
 COMPLETIONS = {"bash": "redisctl.bash", "zsh": "_redisctl", "fish": "redisctl.fish"}

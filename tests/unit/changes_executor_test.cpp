@@ -67,7 +67,7 @@ class Services : public StubInstanceClient {
         probed_addresses.push_back(net::to_string(address));
         return through;
     }
-    Result<void> delete_pod(const std::string&, const std::string&) override { return {}; }
+    Result<void> delete_pod(const std::string&, const std::string&, kube::Grace) override { return {}; }
     Result<void> merge_patch(const MergePatch& patch) override {
         patched.push_back(fmt::format("{} {}/{} {}", patch.plural, patch.ns, patch.name, patch.json));
         return {};
@@ -381,7 +381,7 @@ TEST_CASE("A rollback also accounts for the steps before the one that failed") {
 
 TEST_CASE("An unanswered pod deletion may still happen, so it is not rolled back") {
     struct SlowApi : Services {
-        Result<void> delete_pod(const std::string&, const std::string&) override {
+        Result<void> delete_pod(const std::string&, const std::string&, kube::Grace) override {
             return fail(uncertain_error("no answer", ""));
         }
     } client;

@@ -54,7 +54,8 @@ TEST_CASE("An outline names the nodes, and is the same for a stored plan") {
         "  2. Move clients  Service redis -> redis-1\n"
         "                   first, because a Service takes up to a second to move\n"
         "  3. Promote       redis-0> FAILOVER TO redis-1 (lossless REPLICAOF NO ONE)\n"
-        "  4. Repoint       redis-0, redis-2> REPLICAOF redis-1\n";
+        "  4. Repoint       redis-0, redis-2> REPLICAOF redis-1\n"
+        "  5. Save roles    redis-1> CONFIG REWRITE\n";
     CHECK(outline_text(outline_of(outlined_switch()), {}) == expected);
     CHECK(outline_text(outline_of(plan_from_json(to_json(outlined_switch())).value()), {}) == expected);
 }

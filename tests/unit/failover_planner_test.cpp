@@ -250,11 +250,8 @@ TEST_CASE("Away from home every moved Service says so, at home none does") {
     CHECK(lines(plan_failover_command(input, {}), "annotate-redis") ==
           Lines{R"(kubectl patch service redis --type=merge -p '{"metadata":{"annotations":)"
                 R"({"redisctl.io/drift":"redis-1 instead of redis-0, since operation 3f9c1a02b7d4"}}}')"});
-    CHECK(left_to_do(plan_failover_command(input, {})) ==
-          Lines{"before any restart, drain or helm upgrade, run: redisctl return-home"});
-    input.can_be_hardened = true;
-    CHECK(left_to_do(plan_failover_command(input, {})) ==
-          Lines{"before any restart, drain or helm upgrade, make the failover permanent: redisctl harden"});
+    input.command = "evacuate";
+    CHECK(left_to_do(plan_failover_command(input, {})) == Lines{"after the drain, run: redisctl return-home"});
     input.home = "redis-1";
     input.annotated = {"redis"};
     CHECK(left_to_do(plan_failover_command(input, {})).empty());

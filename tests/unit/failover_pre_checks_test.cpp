@@ -111,7 +111,6 @@ TEST_CASE("Each check has one name and stands there whether it is good or bad") 
                                                "other-redisctl",
                                                "sentinels",
                                                "cluster-mode",
-                                               "system",
                                                "pod",
                                                "terminating",
                                                "rollout",
@@ -410,8 +409,6 @@ TEST_CASE("The surroundings: who else is at work, and what our user may do") {
         {"sentinels", [](auto& w) { w.state.system = "spotahome"; }, "block: Spotahome"},
         {"cluster-mode", [](auto& w) { w.view("redis-0").mode = "cluster"; }, "block: redis-0"},
         {"cluster-mode", [](auto& w) { w.node("redis-2").info["cluster_enabled"] = "1"; }, "block: redis-2"},
-        {"system", [](auto& w) { w.state.system = "bitnami-replication"; },
-         "warn: Bitnami replication undoes a failover at a restart"},
     });
 }
 

@@ -37,17 +37,18 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
                                          "sentinel_links.cpp",  "missing_pods.cpp",      "emergency_findings.cpp",
                                          "pod_scripts.cpp",     "listed_replicas.cpp",   "worker_findings.cpp",
                                          "service_verdict.h"};
-    const std::set<std::string> others{"findings.cpp",           "findings_pods.cpp",      "findings_dns.cpp",
-                                       "findings_operator.cpp",  "findings_risks.cpp",     "answer.cpp",
-                                       "operation_findings.cpp", "replica_lag.cpp",        "version.cpp",
-                                       "progress.cpp",           "findings_failover.cpp",  "link_findings.cpp",
-                                       "migrations.cpp",         "failover_readiness.cpp", "trends.cpp",
-                                       "trend_stalls.cpp",       "lost_data.cpp",          "guard_findings.cpp",
-                                       "pod_causes.cpp",         "outdated_pods.cpp",      "check_table.cpp",
-                                       "drain_findings.cpp",     "hardening_findings.cpp", "saved_writes.cpp",
-                                       "address_findings.cpp",   "unsaved_writes.cpp",     "hand_over.cpp",
-                                       "lost_writes.cpp",        "rotation_findings.cpp",  "accepted_findings.cpp",
-                                       "protection.cpp",         "guard_alarms.cpp"};
+    const std::set<std::string> others{
+        "findings.cpp",           "findings_pods.cpp",      "findings_dns.cpp",
+        "findings_operator.cpp",  "findings_risks.cpp",     "answer.cpp",
+        "operation_findings.cpp", "replica_lag.cpp",        "version.cpp",
+        "progress.cpp",           "findings_failover.cpp",  "link_findings.cpp",
+        "migrations.cpp",         "failover_readiness.cpp", "trends.cpp",
+        "trend_stalls.cpp",       "lost_data.cpp",          "guard_findings.cpp",
+        "pod_causes.cpp",         "outdated_pods.cpp",      "check_table.cpp",
+        "drain_findings.cpp",     "hardening_findings.cpp", "saved_writes.cpp",
+        "address_findings.cpp",   "unsaved_writes.cpp",     "hand_over.cpp",
+        "lost_writes.cpp",        "rotation_findings.cpp",  "accepted_findings.cpp",
+        "protection.cpp",         "guard_alarms.cpp",       "initial_master_findings.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {

@@ -295,8 +295,8 @@ TEST_CASE("A chart's master that is not at home is drift") {
     auto state = world.look();
     check(state, {"HOME_DRIFT", Severity::critical, "redis-1",
                   "redis-1 is the master, but not the chart's initial master pod: restarting any pod can undo the "
-                  "failover and lose all writes made since then",
-                  "before any restart, drain or helm upgrade, run: redisctl return-home" + at_redis});
+                  "failover, and lose all writes made since",
+                  "to return to the initial master: redisctl return-home" + at_redis});
     check(state,
           {"SERVICE_ROUTES_TO_REPLICA", Severity::critical, "", "Service redis routes to redis-0, which refuses writes",
            "kubectl get endpointslices -l kubernetes.io/service-name=redis -o wide -n default"});

@@ -28,8 +28,8 @@ TEST_CASE("every check that a command can override is explained and completed fo
 }
 
 TEST_CASE("the warning about a chart's fixed roles has the name of its finding") {
-    CHECK(rules::problem_name("system") == "HOME_DRIFT");
-    CHECK(rules::finding_code_for("system") == "HOME_DRIFT");
+    CHECK(rules::problem_name("drift") == "HOME_DRIFT");
+    CHECK(rules::finding_code_for("drift") == "HOME_DRIFT");
 }
 
 TEST_CASE("a check and its finding stand for each other") {

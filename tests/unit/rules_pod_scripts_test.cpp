@@ -1,4 +1,4 @@
-#include "base/shell_script.h"
+#include "base/file_patch.h"
 #include "rules/pod_scripts.h"
 #include "tests/support/world.h"
 
@@ -61,7 +61,7 @@ TEST_CASE("A probe that pings another pod is found in the scripts that it runs")
     CHECK(probe.obstacle.empty());
     CHECK_FALSE(probe.is_suspended);
 
-    world.remote_script() = with_added_line(world.remote_script(), suspend_line);
+    world.remote_script() = with_added_line("remote.sh", world.remote_script(), suspend_line);
     CHECK(world.probes().at(0).is_suspended);
     CHECK(patched_scripts(world.unread()) == std::vector{probe.script});
 }
@@ -100,15 +100,18 @@ TEST_CASE("A start script takes its master from a variable") {
     CHECK(starts[0].variable == "UPSTREAM");
 }
 
-TEST_CASE("Removing the added line restores any script exactly") {
+TEST_CASE("Removing the added line restores any script or configuration file exactly") {
     constexpr std::array pieces{"#!/bin/sh", "\n", "\r\n", "exit 0", " # added by redisctl", "#", " "};
     std::mt19937 random(7);  // NOLINT(bugprone-random-generator-seed): the test must be repeatable
     for (int round = 0; round < 2'000; round++) {
         std::string script;
         for (size_t left = random() % 7; left > 0; left--) script += pieces.at(random() % pieces.size());
         CAPTURE(script);
-        const std::string patched = with_added_line(with_added_line(script, "export A=b"), suspend_line);
-        REQUIRE(added_line(patched) == suspend_line);
-        REQUIRE(with_added_line(patched, "") == script);
+        for (const char* name : {"start.sh", "redis.conf"}) {
+            const std::string patched =
+                with_added_line(name, with_added_line(name, script, "export A=b"), suspend_line);
+            REQUIRE(added_line(patched) == suspend_line);
+            REQUIRE(without_added_line(patched) == script);
+        }
     }
 }

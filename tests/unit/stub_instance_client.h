@@ -27,7 +27,7 @@ class StubInstanceClient : public InstanceClient {
     Result<void> annotate(const std::string&, const std::map<std::string, std::string>&) override { return down(); }
     Result<std::vector<kube::EndpointSlice>> endpoints(const std::string&) override { return down(); }
     Result<void> await_endpoints(const std::string&, const EndpointsPredicate&, Deadline) override { return down(); }
-    Result<void> delete_pod(const std::string&, const std::string&) override { return down(); }
+    Result<void> delete_pod(const std::string&, const std::string&, kube::Grace) override { return down(); }
     Result<void> merge_patch(const MergePatch&) override { return down(); }
     Result<kube::ConfigMapTexts> config_map(const std::string&) override { return down(); }
     Result<void> patch_config_map(const std::string&, const std::vector<kube::PatchOp>&) override { return down(); }

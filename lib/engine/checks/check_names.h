@@ -14,6 +14,7 @@ inline constexpr const char* persistence = "persistence";
 inline constexpr const char* pod = "pod";
 inline constexpr const char* probes = "probes";
 inline constexpr const char* replication_errors = "replication-errors";
+inline constexpr const char* restart = "restart";
 inline constexpr const char* reverse_login = "reverse-login";
 inline constexpr const char* rollout = "rollout";
 inline constexpr const char* sentinel_calm = "sentinel-calm";

@@ -6,6 +6,7 @@
 #include "model/system.h"
 #include "rules/broken_replicas.h"
 #include "rules/emergency_findings.h"
+#include "rules/initial_master.h"
 
 #include <fmt/core.h>
 
@@ -95,6 +96,9 @@ void check_guard_runs(const InstanceState& state, const std::string& k8s_node, c
     const NodeState* home = state.node(model::home_pod(state, state.system));
     if (home == nullptr || home->k8s_node != k8s_node) return;
     if (has_master_on(state, k8s_node) && !can_move_master(state, k8s_node)) return;
+    // The failover redirects its start.
+    const bool moves_master = has_master_on(state, k8s_node) && rules::initial_master_start(state);
+    if (moves_master || rules::is_failover_protected(state)) return;
     const Verdicts check(checks, check_names::guard, home->name,
                          "a running guard, because the chart restarts this pod as a second master",
                          "keep this running during the drain: " + Hint("guard", "--yes"));

@@ -7,6 +7,7 @@
 namespace redisctl::health {
 
 // Adds DATA_LOST. Asks the nodes only if a replica is older than its master.
+void add_lost_data_finding(Context& context, InstanceState& state);
 void add_lost_data_findings(Context& context, Observation& seen);
 
 }  // namespace redisctl::health

@@ -21,6 +21,12 @@ model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found, model:
     return lease;
 }
 
+Result<model::GuardLease> guard_lease_in(const Result<kube::Lease>& answer, model::WallTime asked_at) {
+    if (answer) return guard_lease_of(*answer, asked_at);
+    if (answer.error().code == ErrorCode::not_found) return model::GuardLease();
+    return fail(answer.error());
+}
+
 Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance) {
     constexpr Millis timeout{8'000};
     TRY_ASSIGN(const std::optional<kube::Lease> found,

@@ -23,6 +23,9 @@ inline constexpr changes::LeaseTerms guard_lease_terms{guard::timing::lease_life
 // an observation can wait for a silent server for longer than the Lease lasts.
 model::GuardLease guard_lease_of(const std::optional<kube::Lease>& found, model::WallTime asked_at);
 
+// The same for the answer to a request for the Lease named guard_budget_name(). Errors: those of the API.
+Result<model::GuardLease> guard_lease_in(const Result<kube::Lease>& answer, model::WallTime asked_at);
+
 // Takes 3 s if a guard has died with the Lease, because that looks like a wrong clock. Errors: those of the API.
 Result<model::GuardLease> read_guard_lease(kube::Client& client, const fleet::InstanceResources& instance);
 

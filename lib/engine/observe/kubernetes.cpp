@@ -7,7 +7,11 @@
 #include "kube/pending_reviews.h"
 #include "kube/reads.h"
 #include "kube/resource.h"
+#include "model/home.h"
+#include "model/isolation.h"
 #include "model/services.h"
+#include "observe/guard_presence.h"
+#include "rules/initial_master.h"
 #include "rules/pod_scripts.h"
 
 #include <algorithm>
@@ -36,12 +40,27 @@ bool covers(const kube::DisruptionBudget& budget, const InstanceState& state) {
                                [&](const kube::Pod* pod) { return budget.selector.selects(pod->meta.labels); });
 }
 
-// The permissions needed to patch the scripts that depend on another pod.
+// The permissions needed to replace, hold back or isolate the initial master.
+std::vector<kube::Access> initial_master_access(const InstanceState& state, const rules::InitialMasterStart& start) {
+    std::vector<kube::Access> needed;
+    if (start.kind == rules::InitialMasterStart::Kind::copied_config)
+        needed.push_back(
+            kube::access_to("delete", kube::resource::pods, state.ns, model::initial_master_pod(state, state.system)));
+    if (const kube::StatefulSet* set = rules::own_stateful_set(state))
+        needed.push_back(kube::access_to("patch", kube::resource::stateful_sets, state.ns, set->meta.name));
+    if (const kube::Service* service = model::governing_service(state))
+        needed.push_back(kube::access_to("patch", kube::resource::services, state.ns, service->meta.name));
+    return needed;
+}
+
+// The permissions needed to keep the chart's scripts from undoing a failover.
 std::vector<kube::Access> script_access(const InstanceState& state) {
     std::set<std::string> config_maps;
-    std::vector<kube::Access> needed;
+    const auto initial = model::assigns_fixed_roles(state) ? rules::initial_master_start(state) : std::nullopt;
+    std::vector<kube::Access> needed = initial ? initial_master_access(state, *initial) : std::vector<kube::Access>();
     for (const kube::Pod* pod : state.pods) {
         std::set<std::string> own;
+        if (initial) own.insert(initial->file.config_map);
         for (const auto& probe : rules::dependent_probes(state, *pod)) own.insert(probe.script.config_map);
         for (const auto& start : rules::start_scripts(state, *pod)) own.insert(start.script.config_map);
         own.erase("");
@@ -112,6 +131,10 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
         if (!node.k8s_node.empty() && names.insert(node.k8s_node).second)
             machines.emplace_back(node.k8s_node, kube::read_k8s_node(client, node.k8s_node, deadline));
     kube::Reading<kube::Lease> lease = kube::read_lease(client, ns, LeaseLock::lease_name(state.name), deadline);
+    const model::WallTime asked_at = model::wall_clock_now();
+    std::optional<kube::Reading<kube::Lease>> guard;
+    if (needed && !state.guard && model::assigns_fixed_roles(state))
+        guard = kube::read_lease(client, ns, guard_budget_name(state.name), deadline);
     const auto budgets = kube::list_disruption_budgets(client, ns);
     std::optional<kube::PendingReviews> reviews;
     if (needed) reviews.emplace(client, needed(state), deadline);
@@ -127,7 +150,7 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
     const Result<void> waited = client.loop().run(
         [&] {
             const auto done = [](const auto& reading) { return reading.done(); };
-            return lease.done() && budgets->done() && std::ranges::all_of(sets, done) &&
+            return lease.done() && (!guard || guard->done()) && budgets->done() && std::ranges::all_of(sets, done) &&
                    std::ranges::all_of(machines, [&](const auto& one) { return done(one.second); });
         },
         deadline);
@@ -139,6 +162,7 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
         if (!set) found.workloads = fail(set.error());
         if (found.workloads) found.workloads->push_back(std::move(*set));
     }
+    if (found.workloads) state.stateful_sets = *found.workloads;
     for (auto& [name, reading] : machines) found.k8s_nodes.emplace(name, taken(reading, waited));
     if (Result<kube::Lease> held = taken(lease, waited); held)
         found.lock_holder = LeaseLock::live_holder(*held);
@@ -146,6 +170,7 @@ Result<void> read_kubernetes(kube::Client& client, const AccessNeeded& needed, I
         found.lock_holder = std::string();
     else
         found.lock_holder = fail(held.error());
+    if (guard) state.guard = guard_lease_in(taken(*guard, waited), asked_at);
     found.budgets = taken(*budgets, waited);
     if (found.budgets)
         std::erase_if(*found.budgets, [&](const kube::DisruptionBudget& one) { return !covers(one, state); });

@@ -17,8 +17,12 @@ namespace {
 
 constexpr const char* persistence_record = "persistence";
 
-// By run ID and parameter: whether it was on before redisctl first changed it in that process.
-using FirstValues = std::map<std::pair<std::string, std::string>, bool>;
+struct FirstValue {
+    bool was_on = false;         // before redisctl first changed it in that process
+    bool is_unfinished = false;  // the last change was killed, perhaps before its CONFIG REWRITE
+};
+// By run ID and parameter.
+using FirstValues = std::map<std::pair<std::string, std::string>, FirstValue>;
 
 FirstValues read_first_values(const Environment& environment) {
     const auto sets_parameters = [](const changes::JournalSummary& one) {
@@ -30,18 +34,20 @@ FirstValues read_first_values(const Environment& environment) {
         for (const Json& record : changes::read_records(recorded.path).value_or(std::vector<Json>())) {
             if (text_at(record, "record") != persistence_record) continue;
             const std::string parameter = text_at(record, "parameter");
-            values.try_emplace({text_at(record, "runId"), parameter},
-                               rules::enables_persistence(parameter, text_at(record, "before")));
+            const FirstValue first{.was_on = rules::enables_persistence(parameter, text_at(record, "before"))};
+            const auto entry = values.try_emplace({text_at(record, "runId"), parameter}, first).first;
+            entry->second.is_unfinished = !recorded.ended;
         }
     return values;
 }
 
 // Statistics do not show the order of calls, so only a file that was never written counts.
-bool has_every_rewrite_failed(const NodeState& node) {
+bool was_never_rewritten(const NodeState& node, bool is_change_unfinished) {
     const auto count = [&](const char* field) {
         return redis::statistic_of(node.info, "cmdstat_config|rewrite", field);
     };
-    return count("failed_calls") + count("rejected_calls") > 0 && count("failed_calls") == count("calls");
+    const bool has_failed = count("failed_calls") + count("rejected_calls") > 0;
+    return (has_failed || is_change_unfinished) && count("failed_calls") == count("calls");
 }
 
 // nullopt for a $VARIABLE.
@@ -94,9 +100,10 @@ rules::PersistenceAtStart persistence_at_start(const InstanceState& state, const
         std::erase_if(sources, [](const ConfigSource& source) { return source.kind == ConfigSource::Kind::file; });
 
     const auto first_value = [&](const char* parameter) -> std::optional<bool> {
-        if (has_lasting_file && !has_every_rewrite_failed(node)) return std::nullopt;
         const auto found = first_values.find({node.view->run_id, parameter});
-        return found != first_values.end() ? std::optional(found->second) : std::nullopt;
+        if (found == first_values.end()) return std::nullopt;
+        if (has_lasting_file && !was_never_rewritten(node, found->second.is_unfinished)) return std::nullopt;
+        return found->second.was_on;
     };
     // The AOF is off by default. The default save points depend on the version.
     const bool has_defaults = all_sources.unread.empty() && are_complete(sources, node);

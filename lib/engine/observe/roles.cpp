@@ -5,6 +5,7 @@
 #include "kube/revision.h"
 #include "model/join.h"
 #include "observe/container_logs.h"
+#include "observe/initial_master.h"
 #include "observe/members/reported_nodes.h"
 #include "observe/mounted_files.h"
 #include "observe/operators.h"
@@ -15,7 +16,6 @@
 #include "rules/hardening_findings.h"
 #include "rules/missing_pods.h"
 #include "rules/outdated_pods.h"
-#include "rules/pod_scripts.h"
 #include "rules/recent_trouble.h"
 #include "session/choice.h"
 #include "session/views.h"
@@ -101,22 +101,12 @@ void count_pods(const StatefulSets& sets, Observation& seen) {
     for (InstanceState& state : seen.instances) {
         counts.add_to(state);
         if (!sets) continue;
+        for (const kube::StatefulSet& set : *sets)
+            if (set.meta.ns == state.ns && state.owner_selectors.contains(set.meta.name))
+                state.stateful_sets.push_back(set);
         rules::explain_removed_master_pod(state, *sets);
         rules::add_outdated_pods(state, *sets);
     }
-}
-
-// Scripts are read only during and after a failover, so that a healthy instance costs no request.
-void report_patched_scripts(Context& context, InstanceState& state) {
-    const auto is_patched = [](const kube::Pod* pod) {
-        return pod->meta.annotations.contains(rules::probes_annotation) ||
-               pod->meta.annotations.contains(rules::start_annotation);
-    };
-    const bool is_away = std::ranges::count(state.findings, "HOME_DRIFT", &Finding::code) > 0;
-    if (!is_away && std::ranges::none_of(state.pods, is_patched)) return;
-    read_pod_scripts(context, state);
-    if (!is_away && rules::patched_scripts(state).empty()) return;
-    rules::add_script_findings(state);
 }
 
 void recognize_by_mounted_files(Context& context, const std::vector<Views>& views, Observation& seen) {
@@ -187,7 +177,7 @@ Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
             state.guard = std::move(lease->second);
     if (sets) count_pods(*sets, result);
     if (pending_operator) TRY(pending_operator->add_to(result));
-    for (InstanceState& state : result.instances) report_patched_scripts(context, state);
+    for (InstanceState& state : result.instances) observe_initial_master(context, state);
     return result;
 }
 

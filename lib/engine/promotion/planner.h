@@ -65,7 +65,6 @@ struct SwitchInput {
     bool old_worker_has_failed = false;
     bool is_migration = false;
     bool is_hardened = false;
-    bool can_be_hardened = false;
     std::map<std::string, std::string> service_addresses;  // by name: the "ip:port" of those that have one
     std::string home;                    // the pod that the chart makes the master at every start; empty: none
     std::vector<std::string> annotated;  // Services that carry the annotation of a master away from home

@@ -7,6 +7,7 @@
 #include "model/services.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "rules/broken_replicas.h"
+#include "rules/initial_master.h"
 #include "rules/pod_scripts.h"
 
 #include <fmt/format.h>
@@ -29,16 +30,6 @@ constexpr int64_t kubelet_update_ms = 1'500;
 const kube::Pod* pod_of_node(const InstanceState& state, const std::string& node) {
     const std::optional<size_t> index = state.index_of(node);
     return index ? kube::pod_named(state.pods, state.nodes[*index].pod) : nullptr;
-}
-
-// The RBAC rules that patching this ConfigMap lacks.
-std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map) {
-    std::set<std::string> rules;
-    for (const kube::Review& review : state.kubernetes->script_reviews) {
-        const bool is_needed = review.access.resource == "pods" || review.access.name == config_map;
-        if (is_needed && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(review.access));
-    }
-    return rules;
 }
 
 // Adds the file to the patch of its ConfigMap.
@@ -68,13 +59,38 @@ std::string present_line(const InstanceState& state, const ScriptFile& file) {
     return added_line(state.scripts.at(file.config_map)->at(file.name));
 }
 
+// Only a changed annotation makes the kubelet update the files, and the old one stays when Helm resets a ConfigMap.
+std::string new_annotation_value(const kube::Pod& pod) {
+    return fmt::format("{}@{}", pod.meta.name, pod.meta.resource_version);
+}
+
+}  // namespace
+
+std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map) {
+    std::set<std::string> rules;
+    for (const kube::Review& review : state.kubernetes->script_reviews) {
+        const kube::Access& access = review.access;
+        const bool is_of_map = access.resource == "configmaps" && access.name == config_map;
+        const bool is_needed = access.verb == "patch" && (access.resource == "pods" || is_of_map);
+        if (is_needed && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(access));
+    }
+    return rules;
+}
+
+PatchScripts patch_of_file(const InstanceState& state, const ScriptFile& file, std::string line, const char* annotation,
+                           const std::string& master) {
+    const kube::Pod* pod = pod_of_node(state, master);
+    std::string value = line.empty() || pod == nullptr ? "" : new_annotation_value(*pod);
+    std::vector<PatchScripts> patches;
+    add_script_file(state, patches, file, script_change(std::move(line), annotation, std::move(value)));
+    return std::move(patches.front());
+}
+
 Step& add_script_step(Plan& plan, const std::string& id, std::string why, const PatchScripts& patch) {
     Step& step = add_step(plan, id + "-" + patch.config_map, std::move(why), "", patch);
     step.after = {ScriptsHave{patch.config_map, patch.files, patch.line}};
     return step;
 }
-
-}  // namespace
 
 ScriptPatches script_patches(const InstanceState& state, const std::string& master) {
     ScriptPatches patches;
@@ -83,8 +99,7 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
     const auto is_permitted = [&](const ScriptFile& file) {
         return missing_script_rules(state, file.config_map).empty();
     };
-    // Only a changed annotation makes the kubelet update the files, and the old one stays when Helm resets a ConfigMap.
-    const std::string new_value = fmt::format("{}@{}", pod->meta.name, pod->meta.resource_version);
+    const std::string new_value = new_annotation_value(*pod);
     const std::vector<DependentProbe> probes = rules::dependent_probes(state, *pod);
     for (const DependentProbe& probe : probes) {
         if (probe.is_suspended) continue;
@@ -120,7 +135,9 @@ ScriptPatches script_patches(const InstanceState& state, const std::string& mast
     }
 
     if (!probes.empty() || !starts.empty()) return patches;
+    const std::optional<rules::InitialMasterStart> initial = rules::initial_master_start(state);
     for (const ScriptFile& file : rules::patched_scripts(state)) {
+        if (initial && initial->file == file) continue;  // see restart_protection.h
         const bool is_probe = present_line(state, file) == rules::suspend_line;
         add_script_file(state, patches.restore, file,
                         script_change("", is_probe ? rules::probes_annotation : rules::start_annotation, ""));

@@ -5,8 +5,10 @@
 #include "changes/plan/plan.h"
 #include "model/instance_state.h"
 #include "promotion/switch_options.h"
+#include "rules/pod_scripts.h"
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +30,15 @@ struct ScriptPatches {
 // What is to be patched if this node is the master. Patches that are not permitted are left out; check_probes()
 // refuses.
 ScriptPatches script_patches(const InstanceState& state, const std::string& master);
+
+// The RBAC rules that patching this ConfigMap and its pods lacks.
+std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map);
+
+// The patch that adds this line to the file, or with an empty one restores it. `master`: the node that it is for.
+PatchScripts patch_of_file(const InstanceState& state, const rules::ScriptFile& file, std::string line,
+                           const char* annotation, const std::string& master);
+// Appends the step "ID-CONFIGMAP".
+Step& add_script_step(Plan& plan, const std::string& id, std::string why, const PatchScripts& patch);
 
 // Whether a node does not respond that the kubelet keeps killing, for a probe that pings the missing master.
 bool is_killed_by_probe(const InstanceState& state, const NodeState& node);

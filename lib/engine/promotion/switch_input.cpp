@@ -10,7 +10,6 @@
 #include "model/services.h"
 #include "promotion/master_address.h"
 #include "promotion/node_address.h"
-#include "rules/drift_remedy.h"
 
 #include <fmt/core.h>
 
@@ -301,19 +300,6 @@ SwitchInput switch_input_for(const InstanceState& state, const std::string& targ
     if (input.home.empty() && !model::is_hardened(state)) return input;
     for (const kube::Service& service : state.services)
         if (service.meta.annotations.contains(drift_annotation)) input.annotated.push_back(service.meta.name);
-    if (input.home.empty()) return input;
-    const bool leaves_home = input.home != input.target.pod;
-    input.can_be_hardened = model::is_hardening_advisable(state);
-    if (leaves_home)
-        input.notes.push_back(fmt::format(
-            "this chart assigns roles at every start, so a restart of {} creates a second master", input.home));
-    // If a Service moves, the result names the next step, so the plan need not.
-    if (leaves_home && input.services.empty()) input.notes.push_back(rules::drift_remedy(input.can_be_hardened));
-    if (leaves_home && !input.services.empty())
-        input.notes.emplace_back(state.traits().home == model::Home::master_component
-                                     ? "a Helm upgrade merges the chart's selector with the one set by redisctl: the "
-                                       "Services then have no endpoints"
-                                     : "a Helm upgrade resets the selectors of the Services");
     return input;
 }
 

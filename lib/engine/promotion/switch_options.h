@@ -35,6 +35,8 @@ struct SwitchOptions {
     std::vector<std::string> left_out;           // a guard: fenced second masters, which a planned switch disregards
     std::set<std::string> saved_replids;         // a guard: see Proposal::saved_replids
     bool to_home = false;                        // return-home: `promote` is the pod that the chart makes the master
+    bool is_part = false;                        // of a larger change, which replaces the pods itself
+    bool returns_home = false;                   // that change ends with the initial master as the master
     bool hold = false;                           // where a Sentinel makes it: writes wait for it, and are not refused
     bool probe = true;                           // write a probe key before and after
     bool through_services = false;  // and through the moved Services: their addresses can be reached from here

@@ -18,6 +18,8 @@
 #include "promotion/newer_replicas.h"
 #include "promotion/planner.h"
 #include "promotion/postponed_saves.h"
+#include "promotion/promotion_record_steps.h"
+#include "promotion/restart_protection.h"
 #include "promotion/script_steps.h"
 #include "promotion/switch_input.h"
 #include "redis/history.h"
@@ -89,7 +91,8 @@ void skip_rewrite_without_config(const InstanceState& state, SwitchInput& input)
         if (known == nullptr || !node->has_config_file || ability(*known, "config|set") != model::Ability::missing)
             continue;
         node->has_config_file = false;
-        if (input.config_stays)
+        // The check `restart` covers the two nodes whose roles change.
+        if (input.config_stays && node != &input.old && node != &input.target)
             input.notes.push_back(fmt::format(
                 "CONFIG is disabled on {}: change replicaof in its configuration file before it restarts", node->name));
     }
@@ -366,6 +369,16 @@ Plan plan_switch(const InstanceState& state, const SwitchRequest& request, const
     add_alternatives(state, request, plan);
     if (request.options.postpones_saves) postpone_saves(plan);
     add_replication_logins(state, plan);
+    const SwitchOptions& options = request.options;
+    // A drain replaces the pod next.
+    const bool is_replaced_by_others = options.is_part || request.command == "evacuate";
+    add_restart_protection(state,
+                           {.may_replace_pod = !is_replaced_by_others,
+                            .may_change_services = options.move_services,
+                            .returns_home = options.returns_home,
+                            .is_by_guard = options.emergency_only},
+                           plan);
+    if (options.move_services) add_promotion_record(state, plan);
     return plan;
 }
 

@@ -6,7 +6,6 @@
 #include "model/instance_state.h"
 #include "model/replication.h"
 #include "model/system_traits.h"
-#include "rules/drift_remedy.h"
 
 #include <fmt/core.h>
 
@@ -492,9 +491,8 @@ void SwitchSteps::annotate() {
     const size_t first = plan_.steps.size();
     for (const std::string& service : at_home ? input_.annotated : names_of_services())
         add_drift(plan_, service, at_home ? "" : drift_text(input_.target.pod, input_.home, input_.operation));
-    if (at_home || plan_.steps.size() == first) return;
-    plan_.steps[first].achieved = input_.command == "evacuate" ? "after the drain, run: " + Hint("return-home")
-                                                               : rules::drift_remedy(input_.can_be_hardened);
+    if (!at_home && plan_.steps.size() > first && input_.command == "evacuate")
+        plan_.steps[first].achieved = "after the drain, run: " + Hint("return-home");
 }
 
 // Without CONFIG REWRITE, a restarted node returns to the role in its configuration file.

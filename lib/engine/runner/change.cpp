@@ -203,7 +203,8 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
                                                 safe.error().hint);
             return refuse(safe.error());
         }
-    if (is_dry_run() && sets_master(plan)) record_home_drift(context_, before_, plan.to);
+    if (is_dry_run() && sets_master(plan))
+        record_home_drift(context_, before_, plan.to, has_protected_master(plan, {}));
     if (is_dry_run()) return Ended();
     // Writes may be blocked, so a closed stdout must not stop the resume.
     if (is_stored && how_ == Continue::forward) (void)observer_.resuming(plan, steps_left(plan, *resumed_));
@@ -266,7 +267,16 @@ Result<Ended> Change::run(Plan plan, const Proposal& proposal, const std::vector
         user.emplace(*context_.client(), Deadline::after(Millis(5'000)));
     check_findings(plan, proposal);
     const bool has_new_master = result_.report.committed || result_.report.outcome == Outcome::done;
-    if (has_new_master && sets_master(plan)) record_home_drift(context_, before_, plan.to);
+    if (has_new_master) {
+        const bool is_protected = has_protected_master(plan, result_.report);
+        const std::string drift = sets_master(plan) ? record_home_drift(context_, before_, plan.to, is_protected) : "";
+        // A larger change moves the master back, and a guard keeps it where it is.
+        const bool is_last_word = parent_ == nullptr && !observer_.keeps_watching();
+        if (const std::optional<Error> warning = restart_warning(plan); warning && parent_ == nullptr)
+            result_.report.warnings.push_back(*warning);
+        else if (is_last_word && !drift.empty() && plan.command != "evacuate")
+            result_.achieved.push_back(drift);
+    }
     report_failed_steps(plan);
     if (proposal.describe) proposal.describe(result_);
     if (!plan.is_switch() && parent_ == nullptr)
@@ -303,6 +313,9 @@ Result<void> Change::confirm(const Plan& plan, const Proposal& proposal) {
         TRY(none_unfinished(context_.environment(), system_to_change(plan, state_), ignored));
     }
     Consent consent = proposal.consent;
+    // An emergency or a repair cannot be left undone, so it only warns.
+    const bool is_optional = !resumed_ && (plan.is_hand_over() || plan.kind() == PlanKind::migration);
+    if (is_optional && restart_warning(plan)) consent.warning += "Afterwards, a restart can lose writes. ";
     consent.ns = plan.ns;
     consent.master_name = state_.sentinel_master_name();
     return observer_.agree(plan.instance, consent);

@@ -1,14 +1,17 @@
 #include "runner/field_ownership.h"
 
-#include "base/shell_script.h"
+#include "base/file_patch.h"
+#include "base/interrupt.h"
 #include "fleet/grouping.h"
 #include "kube/helm_fields.h"
 #include "kube/json_fields.h"
 #include "kube/rollout.h"
 #include "model/hardening.h"
 #include "model/home.h"
+#include "model/isolation.h"
 #include "model/routes.h"
 #include "model/services.h"
+#include "rules/initial_master.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -25,6 +28,7 @@ namespace {
 constexpr Millis ownership_timeout{3'000};
 
 bool must_own_selector(const InstanceState& state, const kube::Service& service) {
+    if (model::requires_admission(service)) return true;
     // Helm leaves a hardened Service alone, and only ownership keeps the selector that a manifest lacks.
     const auto form = service.meta.annotations.find(model::prepared_annotation);
     if (form != service.meta.annotations.end()) return form->second != "helm";
@@ -44,12 +48,15 @@ bool must_keep_fields(const InstanceState& state, const nlohmann::json& object) 
         return file.is_string() && !added_line(file.get<std::string>()).empty();
     };
     if (kind == "ConfigMap") return std::ranges::any_of(kube::member(object, "data"), is_patched);
-    return kube::meta_of(object).annotations.contains(kube::upgrade_annotation);
+    const kube::Meta meta = kube::meta_of(object);
+    return meta.annotations.contains(kube::upgrade_annotation) ||
+           meta.annotations.contains(rules::held_back_annotation);
 }
 
 }  // namespace
 
 std::vector<Error> give_up_helm_fields(kube::Client& client, const InstanceState& state) {
+    const interrupt::Patience until_second_signal(2);
     const auto must_keep = [&](const nlohmann::json& object) { return must_keep_fields(state, object); };
     std::vector<Error> warnings;
     for (const auto& [path, access] : std::exchange(client.shared_with_helm, {})) {

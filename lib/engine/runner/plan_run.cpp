@@ -26,6 +26,7 @@
 #include <functional>
 #include <ranges>
 #include <set>
+#include <span>
 #include <utility>
 
 namespace redisctl::changes {
@@ -229,7 +230,7 @@ bool has_nothing_to_resume(const Plan& plan, const Report& report, const FinalSt
     // The role of a node that did not answer is unknown, so `resume` must observe it again.
     if (std::ranges::count(report.errors, reasons::uncertain, &Error::reason) > 0) return false;
     size_t failed_waits = 0;
-    for (const Step& step : plan.steps) {
+    for (const Step& step : std::span(plan.steps).first(replacement_index(plan))) {
         const auto reported = std::ranges::find(report.steps, step.id, &StepReport::id);
         if (reported == report.steps.end()) return false;
         if (reported->status != StepStatus::failed || !step.essential) continue;
@@ -344,6 +345,7 @@ StepsEnded run_plan_steps(const PlanRun& run, Plan& plan, OperationResult& resul
         if (std::optional<Error> warning = hanging_clients_warning(run.state, plan.from))
             report.warnings.push_back(std::move(*warning));
 
+    if (run.how != Continue::backward) execute_replacement(client, run.journal, reporter, plan, report);
     report_unmoved_services(plan, result);
     if (!plan.new_nodes.empty()) leave_failed_steps_to_resume(plan, report);
 

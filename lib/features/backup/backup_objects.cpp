@@ -2,8 +2,8 @@
 
 #include "backup/reapply.h"
 #include "backup/redact_objects.h"
+#include "base/file_patch.h"
 #include "base/json_parse.h"
-#include "base/shell_script.h"
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "kube/json_fields.h"
@@ -11,10 +11,12 @@
 #include "kube/request.h"
 #include "kube/resource.h"
 #include "model/home.h"
+#include "model/isolation.h"
 #include "model/routes.h"
 #include "model/services.h"
 #include "observe/operators.h"
 #include "redis/sensitive.h"
+#include "rules/initial_master.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -200,7 +202,16 @@ class Adding {
         const auto files = config_map.find("data");
         if (files == config_map.end()) return;
         for (json& text : *files)
-            if (text.is_string()) text = with_added_line(text.get_ref<const std::string&>(), "");
+            if (text.is_string()) text = without_added_line(text.get_ref<const std::string&>());
+    }
+
+    // Likewise, no pod is isolated or held back.
+    static void remove_protection(json& object) {
+        const json::json_pointer selector("/spec/selector"), strategy("/spec/updateStrategy");
+        if (object.contains(selector) && object[selector].is_object()) object[selector].erase(model::admission_label);
+        if (!kube::meta_of(object).annotations.contains(rules::held_back_annotation)) return;
+        object["metadata"]["annotations"].erase(rules::held_back_annotation);
+        object[strategy].erase("rollingUpdate");
     }
 
     // An ownerReference names only the kind. The API's discovery document has the resource that goes with it.
@@ -269,6 +280,7 @@ class Adding {
             owners_.insert(owners_.end(), meta->owners.begin(), meta->owners.end());
         if (one.resource == &kube::resource::services) return_selector_home(*object);
         if (one.resource == &kube::resource::config_maps) remove_script_patches(*object);
+        remove_protection(*object);
         keep(*one.resource, std::move(*object));
         return {};
     }

@@ -12,6 +12,7 @@
 #include "rules/findings.h"
 #include "rules/guard_findings.h"
 #include "rules/hardening_findings.h"
+#include "rules/initial_master_findings.h"
 #include "rules/links/link_findings.h"
 #include "rules/pod_scripts.h"
 #include "rules/protection.h"
@@ -137,6 +138,7 @@ Result<void> examine_instance(Context& context, InstanceState& state, PendingSur
     health::replace_data_findings(findings, rules::find_about_candidates(state, faulty));
     rules::Findings about_scripts(state);
     rules::find_about_scripts(about_scripts, state);
+    rules::find_stale_redirect(about_scripts, state);
     rules::find_about_hardening(about_scripts, state);
     add_new(findings, about_scripts.take());
     if (pending != nullptr) examine_guard(*context.client(), state);

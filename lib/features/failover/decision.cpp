@@ -176,7 +176,7 @@ Result<Decision> with_live_master(const InstanceState& state, const SwitchReques
                         target, std::min(stale_for, stale_name_limit).count() / 1'000)};
 
     Plan plan = plan_switch(state, request, target);
-    plan.checks = std::move(checked.checks);
+    plan.checks.insert_range(plan.checks.begin(), std::move(checked.checks));
     plan.candidates = std::move(checked.choice.scores);
     if (!checked.note.empty()) plan.notes.push_back(checked.note);
     return decision::Execute{std::move(plan)};
@@ -280,7 +280,8 @@ Result<Decision> with_failed_master(const InstanceState& state, const SwitchRequ
 
     const std::string target = emergency_target(state, options, choice);
     Plan plan = plan_switch(state, request, target);
-    TRY_ASSIGN(plan.checks, emergency_checks(state, options, target));
+    TRY_ASSIGN(const std::vector<changes::Check> checks, emergency_checks(state, options, target));
+    plan.checks.insert_range(plan.checks.begin(), checks);
     plan.candidates = std::move(choice.scores);
     return decision::Execute{std::move(plan)};
 }

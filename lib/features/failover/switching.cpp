@@ -9,6 +9,7 @@
 #include "model/addresses.h"
 #include "model/data_ranking.h"
 #include "model/home.h"
+#include "model/isolation.h"
 #include "model/join.h"
 #include "model/routes.h"
 #include "model/services.h"
@@ -22,8 +23,11 @@
 #include "promotion/checks/reversal_checks.h"
 #include "promotion/election.h"
 #include "promotion/node_selection.h"
+#include "promotion/promotion_record_steps.h"
+#include "promotion/restart_protection.h"
 #include "promotion/script_steps.h"
 #include "rules/broken_replicas.h"
+#include "rules/initial_master.h"
 #include "runner/client_impact.h"
 #include "runner/gitops_watch.h"
 #include "runner/home_drift.h"
@@ -71,10 +75,12 @@ class Switch {
            changes::TaskRun* parent)
         : context_(context),
           observer_(observer),
+          parent_(parent),
           is_part_(parent != nullptr),
           change_(context, command, observer, parent),
           request_{std::move(options), command, change_.id()} {
         if (!is_part_) context.needs_own_addresses = true;  // a larger change has named the nodes
+        options_.is_part = is_part_;
         options_.only_plan = change_.is_dry_run();
         progress_.may_recover = !is_part_;  // a rollout stops and starts pods itself
         if (options_.accept_data_loss && context.globals().without_kubernetes())
@@ -103,13 +109,19 @@ class Switch {
                 if (!options_.failed.empty()) warn_of_stale_services(state, state.masters.current);
                 // A repeated command reports the master and the warning that its first run did.
                 if (!options_.from.empty() || !options_.failed.empty()) result_.to = state.masters.current;
-                changes::record_home_drift(context_, state, state.masters.current);
+                changes::record_home_drift(context_, state, state.masters.current, rules::is_failover_protected(state));
                 return restore_scripts(state);
             }
             if (std::holds_alternative<decision::AlreadyReplaced>(next))
                 return replaced_by_sentinels(state, {state.masters.current, progress_.elapsed});
             if (const auto* refuse = std::get_if<decision::Refuse>(&next)) return change_.refuse(refuse->why);
-            if (auto* execute = std::get_if<decision::Execute>(&next)) return run_plan(state, std::move(execute->plan));
+            if (auto* execute = std::get_if<decision::Execute>(&next)) {
+                std::optional<Plan> update = held_back_update_before(state, execute->plan);
+                if (!update) return run_plan(state, std::move(execute->plan));
+                TRY_ASSIGN(changes::Ended ended, update_held_back_pod(state, std::move(*update)));
+                if (!ended || ended->report.outcome != changes::Outcome::done) return ended;
+                continue;
+            }
             if (const auto* recover = std::get_if<decision::RecoverReplicas>(&next)) {
                 const failover::ReplicaRecovery& recovery = recover->recovery;
                 TRY_ASSIGN(changes::Ended ended, recover_replicas(context_, change_, observer_, state, recovery));
@@ -230,17 +242,38 @@ class Switch {
         return changes::none_unfinished(context_.environment(), system, operations);
     }
 
+    std::optional<Plan> held_back_update_before(const InstanceState& state, const Plan& plan) const {
+        if (plan.mode != Mode::planned || std::ranges::any_of(plan.checks, changes::refuses)) return std::nullopt;
+        return failover::plan_held_back_update(state, request_.command, plan.to);
+    }
+
+    Result<changes::Ended> update_held_back_pod(const InstanceState& state, Plan plan) {
+        changes::Change update(context_, request_.command, observer_, parent_);
+        update.examined(state);
+        Result<changes::Ended> ended = update.run(std::move(plan), {.about = "update the initial master first"});
+        if (!is_part_ && !observer_.keeps_watching()) context_.begin_operation(change_.id());
+        return ended;
+    }
+
     // The master may have come home without a switch.
     Result<changes::Ended> restore_scripts(const InstanceState& state) {
         Plan plan = changes::plan_about(state, request_.command);
         plan.master = state.masters.current;
-        if (options_.to_home)
-            failover::add_script_updates(plan, failover::script_patches(state, state.masters.current));
+        if (options_.to_home) {
+            failover::add_script_updates(plan, failover::script_patches(state, plan.master));
+            plan.to = plan.master;
+            failover::add_restart_protection(state, {.may_change_services = options_.move_services}, plan);
+            if (options_.move_services) failover::add_promotion_record(state, plan);
+            plan.to.clear();
+        }
         if (plan.steps.empty()) return change_.nothing_to_do();
-        // With the original scripts, such a node would copy the initial master at its next restart.
+        // Such a node would copy the initial master at its next restart, or as soon as that has its DNS name again.
+        const bool is_isolated = model::is_isolated(state, kube::pod_named(state.pods, plan.master));
         for (const NodeState& node : state.nodes) {
-            const bool is_stray = node.is_replica() && node.master_node != plan.master && node.view->link_up != true;
-            const bool may_be_newer = is_stray || (!node.view && node.name == model::designated_master(state));
+            const bool is_stray =
+                node.is_replica() && node.view->link_up != true && (is_isolated || node.master_node != plan.master);
+            const bool is_unknown = !node.view && (is_isolated || node.name == model::designated_master(state));
+            const bool may_be_newer = is_stray || is_unknown;
             if (may_be_newer)
                 plan.checks.push_back({"other-nodes", changes::Verdict::block, node.name, "it may have newer data",
                                        "it replicates from " + plan.master, Hint("heal")});
@@ -349,6 +382,7 @@ class Switch {
 
     Context& context_;
     changes::ChangeObserver& observer_;
+    changes::TaskRun* const parent_;
     const bool is_part_;
     changes::Change change_;
     changes::OperationResult& result_ = change_.result();
@@ -372,9 +406,9 @@ Result<void> switch_back_if_reset(Context& context, changes::OperationResult& re
     options.avoid.clear();
     options.to_home = options.accept_data_loss = options.delete_old_pod = false;
     options.planned_only = true;
-    // These checks ask for a better moment or place. None of them protects data.
+    // These checks ask for a better moment or place, and the old master is no worse than it was.
     options.overrides.insert(options.overrides.end(),
-                             {"gitops", "drift", "k8s-node", "rollout", "latency", "background-save"});
+                             {"gitops", "drift", "k8s-node", "rollout", "latency", "background-save", "persistence"});
     changes::PartObserver without_prompts(observer);
     return changes::record_switch_back(Switch(context, "switchover", std::move(options), without_prompts, parent).run(),
                                        observer, result);

@@ -4,7 +4,9 @@
 #include "fleet/grouping.h"
 #include "fleet/pod_secrets.h"
 #include "model/home.h"
+#include "model/isolation.h"
 #include "observe/guard_presence.h"
+#include "rules/initial_master.h"
 #include "rules/pod_scripts.h"
 
 #include <fmt/core.h>
@@ -68,7 +70,8 @@ std::set<std::string> services_of_guard(const InstanceState& state) {
         const auto is_selected = [&](const NodeState& node) { return fleet::selects(service.selector, node.labels); };
         const auto selected = std::ranges::count_if(state.nodes, is_selected);
         const bool selects_some = selected > 0 && selected < std::ssize(state.nodes);
-        if (type == "master" || (selects_some && type != "headless")) names.insert(service.meta.name);
+        if (type == "master" || (selects_some && type != "headless") || model::requires_admission(service))
+            names.insert(service.meta.name);
     }
     return names;
 }
@@ -85,6 +88,7 @@ Result<std::set<std::string>> config_maps_of_guard(const InstanceState& state) {
             names.insert(probe.script.config_map);
         for (const rules::StartScript& start : rules::start_scripts(state, *pod)) names.insert(start.script.config_map);
     }
+    if (const auto start = rules::initial_master_start(state)) names.insert(start->file.config_map);
     names.erase("");
     return names;
 }

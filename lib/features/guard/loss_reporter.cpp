@@ -41,7 +41,7 @@ Result<void> LossReporter::report(const InstanceState& state) {
     TRY_ASSIGN(const std::vector<model::LostWrites> stored, annotate(state));
     for (const model::LostWrites& event : std::exchange(record_.unreported_losses, {})) {
         const auto known = std::ranges::find(stored, event.at, &model::LostWrites::at);
-        if (known == stored.end() || known->verdict != model::LostWrites::Verdict::lost) log_once(event);
+        if (known == stored.end() || !known->is_loss()) log_once(event);
     }
     return {};
 }

@@ -198,7 +198,7 @@ Result<void> Repairs::run(const Situation& situation, const action::DeletePod& d
     const NodeState& node = *situation.state.node(deletion.node);
     if (io_.client().ask_one({node.name, {{"PING"}}}, timing::ping_timeout))
         return fail(master_responds_error(node.name));
-    TRY(io_.client().delete_pod(node.pod, node.uid));
+    TRY(io_.client().delete_pod(node.pod, node.uid, kube::Grace::shortest));
     detachment_.forget();
     report_done("delete-old-pod", node.name, fmt::format("deleted the pod {} to stop its process", node.pod));
     return {};

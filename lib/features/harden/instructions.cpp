@@ -17,14 +17,6 @@ namespace redisctl::harden {
 
 namespace {
 
-// Helm 4 applies server-side. It then fails on the scripts that a failover has patched, but still replaces the pods.
-bool needs_forced_conflicts(const InstanceState& state) {
-    const auto is_applied_by_helm = [](const kube::Service& service) {
-        return service.has_applied_selector && std::ranges::count(service.meta.field_managers, "helm") > 0;
-    };
-    return !rules::patched_scripts(state).empty() && std::ranges::any_of(state.services, is_applied_by_helm);
-}
-
 std::string_view why_services_are_prepared(DeployedBy deployed_by) {
     if (deployed_by == DeployedBy::kubectl) return ", or the next apply removes their selectors";
     return name_of(deployed_by) == "helm" ? ", or Helm deletes them" : "";
@@ -56,10 +48,8 @@ output::Instruction deployment_step(const InstanceState& state, const Release& r
         case DeployedBy::helm:
             break;
     }
-    Hint upgrade = rules::hardening_upgrade(state).with("--wait");
-    if (needs_forced_conflicts(state)) upgrade = upgrade.with("--force-conflicts");
     return {"Upgrade with the installed CHART and VERSION, which replaces every pod once, and keeps the master",
-            upgrade};
+            rules::hardening_upgrade(state).with("--wait")};
 }
 
 // Helm replaces lists, so the values must repeat the user's flags, and cannot leave a password out.

@@ -7,6 +7,8 @@
 #include "fleet/grouping.h"
 #include "generated/hook_probe.h"
 #include "kube/pod_exec.h"
+#include "model/isolation.h"
+#include "model/persistence.h"
 #include "rules/condition/findings.h"
 #include "session/node_container.h"
 
@@ -55,8 +57,8 @@ void check_persistence(const InstanceState& state, Checks& out) {
     std::vector<std::string> without, unknown;
     for (const NodeState& node : state.nodes) {
         const bool has_aof = node.counter("aof_enabled") == 1;
-        if (!has_aof && rules::persists(node) == false) without.push_back(node.name);
-        if (!has_aof && node.view && !rules::persists(node).has_value()) unknown.push_back(node.name);
+        if (!has_aof && model::persists(node) == false) without.push_back(node.name);
+        if (!has_aof && node.view && !model::persists(node).has_value()) unknown.push_back(node.name);
     }
     const Verdicts verdict(out, persistence_check, {}, "an AOF or RDB snapshots on every node",
                            "set appendonly yes, or a save point, in the Helm values; to keep the data during that "
@@ -204,7 +206,12 @@ Result<Checks> check_preconditions(Context& context, const InstanceState& state,
     check_readiness_without_master(state, release, checks);
     for (const NodeState& node : state.nodes)
         if (node.view) check_hook_commands(node, checks);
-    TRY(probe_pods(context, state, release, checks));
+    // The probe would only fail on the missing DNS name.
+    if (std::ranges::any_of(state.services, model::requires_admission))
+        Verdicts(checks, hook_probe_check, {}, "a DNS name for every pod", Hint("heal", "--apply"))
+            .block("a failover has isolated the initial master");
+    else
+        TRY(probe_pods(context, state, release, checks));
     for (changes::Check& check : checks) check.overridable = true;
     TRY(failover::apply_overrides(checks, overrides,
                                   {replication_check, persistence_check, readiness_check, hook_commands_check,

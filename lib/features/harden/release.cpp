@@ -12,6 +12,7 @@
 #include "model/home.h"
 #include "model/replication.h"
 #include "model/services.h"
+#include "rules/initial_master.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -193,6 +194,7 @@ Result<void> add_workload(kube::Client& client, const InstanceState& state, cons
                       .selector = set.parsed.selector.match,
                       .flags = {},
                       .container = Json::object()};
+    workload.is_held_back = rules::is_held_back(set.parsed);
     workload.creates_in_order = set.parsed.creates_in_order;
     workload.grace_seconds = set.pod_spec.value("terminationGracePeriodSeconds", workload.grace_seconds);
     for (const Json& container : set.pod_spec.value("containers", Json::array()))

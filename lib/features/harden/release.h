@@ -31,6 +31,7 @@ struct Workload {
     std::vector<std::string> flags;  // the server's arguments that came from the values
     Json container;                  // the server's
     bool creates_in_order = true;    // podManagementPolicy OrderedReady
+    bool is_held_back = false;       // by the partition of a failover
     int64_t grace_seconds = 30;      // terminationGracePeriodSeconds
     std::string config_files = {};   // separated by spaces; empty if a flag overrides what the hooks read from them
     std::string tls_variable = {};   // Bitnami's, which is yes or no; empty if the container lacks it

@@ -9,6 +9,7 @@
 #include "kube/request.h"
 #include "model/data_ranking.h"
 #include "model/hardening.h"
+#include "model/isolation.h"
 #include "model/routes.h"
 #include "redis/keyspace.h"
 #include "runner/task_run.h"
@@ -34,6 +35,7 @@ struct ServiceChange {
     std::string resource_version;
     Json annotations;            // all of them, as they will be
     kube::Labels selector = {};  // empty: redisctl need not own it
+    bool ends_isolation = false;
     std::vector<std::string> lines = {};
 
     void annotate(const char* key, const std::string& value, std::string line) {
@@ -135,6 +137,9 @@ Result<ServiceChange> plan_service(kube::Client& client, const InstanceState& st
     if (name_of(release.deployed_by) == "helm" && std::ranges::count(release.hook_services, name) > 0)
         change.annotate("helm.sh/resource-policy", "keep", "annotate helm.sh/resource-policy=keep");
     if (!service.publish_not_ready) change.lines.emplace_back("set publishNotReadyAddresses");
+    change.ends_isolation = model::requires_admission(service);
+    if (change.ends_isolation)
+        change.lines.push_back(fmt::format("remove {} from the selector", model::admission_label));
     if (std::ranges::count(release.master_services, name) == 0) return change;
 
     const std::string form(name_of(release.deployed_by));
@@ -144,7 +149,7 @@ Result<ServiceChange> plan_service(kube::Client& client, const InstanceState& st
         TRY_ASSIGN(change.selector, first_selector(state, release));
         change.lines.push_back("set the selector " + model::selector_text(change.selector));
     } else if (release.deployed_by == DeployedBy::kubectl && !owns_selector(metadata)) {
-        change.selector = service.selector;
+        change.selector = model::without_admission(service.selector);
         change.lines.emplace_back("become an owner of the selector, so that a server-side apply does not remove it");
     }
     return change;
@@ -164,10 +169,12 @@ Result<void> own_selector(kube::Client& client, const ServiceChange& change, con
 }
 
 Result<void> change_service(kube::Client& client, const ServiceChange& change, changes::TaskRun& run) {
-    const std::vector<kube::PatchOp> operations{
+    std::vector<kube::PatchOp> operations{
         {"test", "/metadata/resourceVersion", kube::json_text(change.resource_version)},
         {"add", "/metadata/annotations", change.annotations.dump()},
         {"add", "/spec/publishNotReadyAddresses", "true"}};
+    if (change.ends_isolation)
+        operations.push_back({"remove", kube::json_pointer({"spec", "selector", model::admission_label}), ""});
     const Result<kube::Meta> patched = kube::guarded_patch(client, kube::resource::services, change.ns, change.name,
                                                            operations, Deadline::after(service_request_timeout));
     if (patched || patched.error().reason == reasons::uncertain) run.mark_changed();

@@ -183,6 +183,8 @@ Result<Json> helm_values(const Release& release, bool self_fence) {
             add_local_probes(part, workload.container);
         else
             leave_services_alone(part, release);
+        // The new pod has the start hook, so the partition of a failover must not keep it out.
+        if (workload.is_held_back) part["updateStrategy"]["rollingUpdate"]["partition"] = 0;
         part["extraFlags"] = flags;
         part["lifecycleHooks"] = escaped_for_template(std::move(lifecycle));
     }

@@ -3,6 +3,7 @@
 #include "changes/executor/divergent_writes.h"
 #include "heal/promotion_checks.h"
 #include "model/data_ranking.h"
+#include "model/isolation.h"
 #include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
@@ -157,6 +158,8 @@ class MasterChooser {
         if (ranking.confidence == Confidence::proven) return true;
         // With --keep, the user decides between datasets, and expects all the others to be saved.
         if (!input_.keep.empty()) return false;
+        // The replica cannot find an isolated master, so only this repair would start the resync.
+        if (model::is_isolated(state_, kube::pod_named(state_.pods, kept.pod))) return false;
         const bool is_ahead = redis::compare(*replica.view, *kept.view).only_first > 0;
         // heal would itself discard the last copy of that data, by repointing the replica's own replicas.
         const auto has_its_data = [&](const NodeState* node) {

@@ -4,9 +4,11 @@
 #include "changes/executor/live_instance_client.h"
 #include "changes/plan/replaceable.h"
 #include "changes/plan/same_system.h"
+#include "changes/plan/steps.h"
 #include "heal/diagnosis.h"
 #include "heal/permissions.h"
 #include "heal/remaining_faults.h"
+#include "health/lost_data.h"
 #include "model/replication.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
@@ -17,6 +19,7 @@
 #include "rules/emergency_findings.h"
 #include "rules/links/links.h"
 #include "runner/continuation.h"
+#include "runner/home_drift.h"
 #include "session/identity.h"
 #include "session/journal_directory.h"
 #include "session/node_names.h"
@@ -54,12 +57,14 @@ class Heal {
           change_(context, "heal", observer, parent),
           options_(request.options) {
         if (!is_part_) context.needs_own_addresses = true;  // a larger change has named the nodes
+        options_.is_part = is_part_;
         options_.operation = change_.id();
         options_.directory = journal_directory(context.environment());
     }
 
     Result<Healed> run() {
         TRY_ASSIGN(InstanceState state, observe::for_change(context_, access_for({})));
+        if (reports_faults_) health::add_lost_data_finding(context_, state);
         change_.examined(state);
         if (const auto unread = no_node_read(state); unread && state.nodes.empty())
             return Healed{change_.refuse(*unread), {}};
@@ -76,6 +81,7 @@ class Heal {
             return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
                         "nothing needs to be fixed, and heal does not change the master of a healthy instance",
                         Hint("failover", "--promote", request_.keep));
+        std::optional<Error> restart_risk;
         if (!diagnosis.survivor.empty()) {
             state.masters.current = diagnosis.survivor;
             TRY(observe::try_logins(context_.fleet(), state, Deadline::after(Millis(5'000))));
@@ -85,12 +91,20 @@ class Heal {
                 check_repair_permissions(node, node.is_master() || diagnosis.has_lost_writes(name), diagnosis.checks);
             }
             check_saving(state, diagnosis, options_.give_up);
-            check_routes(state, diagnosis);
+            const Plan draft = plan_heal(state, diagnosis, options_);
+            check_routes(draft, diagnosis);
+            restart_risk = restart_warning(draft);
         }
         change_.result().to = diagnosis.survivor;
-        const std::vector<Error> unknown = unknown_routes(state);
-        change_.result().report.warnings = unknown;
-        if (diagnosis.healthy()) return without_repair(state);
+        std::vector<Error> warnings = unknown_routes(state);
+        for (const Finding& finding : state.findings)
+            if (reports_faults_ && (finding.code == "WRITES_LOST" || finding.code == "DATA_LOST"))
+                warnings.push_back({ErrorCode::conflict, finding.message, "", finding.hint, finding.code});
+        change_.result().report.warnings = warnings;
+        if (diagnosis.healthy()) {
+            if (restart_risk && reports_faults_) change_.result().report.warnings.push_back(*restart_risk);
+            return without_repair(state);
+        }
         if (request_.on_diagnosis) request_.on_diagnosis(state, diagnosis);
         Proposal proposal{.supersedes = std::move(superseded_), .sync_timeout = options_.timeout};
         if (needs_consent(state, diagnosis, options_)) proposal.consent.warning = "Recent writes can be lost. ";
@@ -100,9 +114,9 @@ class Heal {
         // A switch that only waits for a Service is idle too, but has changed nothing on the nodes.
         if (diagnosis.changes_servers()) proposal.abandoned = input.record;
         Plan plan = plan_heal(state, diagnosis, options_);
-        for (const Error& warning : unknown) plan.notes.push_back(warning.message);
+        for (const Error& warning : warnings) plan.notes.push_back(warning.message);
         proposal.describe = [&](OperationResult& result) {
-            result.report.warnings.insert(result.report.warnings.end(), unknown.begin(), unknown.end());
+            result.report.warnings.insert(result.report.warnings.end(), warnings.begin(), warnings.end());
             report_remaining_faults(state, result.report);
         };
         TRY_ASSIGN(Ended ended, change_.run(std::move(plan), proposal));
@@ -247,9 +261,12 @@ class Heal {
     }
 
     // Adds the Services, annotations and labels that the plan would correct to the problems.
-    static void check_routes(const InstanceState& state, Diagnosis& diagnosis) {
-        const Plan plan = plan_heal(state, diagnosis, {});
+    static void check_routes(const Plan& plan, Diagnosis& diagnosis) {
+        if (std::ranges::any_of(plan.steps, is_protection_step))
+            diagnosis.problems.push_back(
+                fmt::format("the start of the initial master does not fit the master {}", diagnosis.survivor));
         for (const Step& step : plan.steps) {
+            if (is_protection_step(step)) continue;
             if (const auto* patch = std::get_if<PatchSelector>(&step.action))
                 diagnosis.problems.push_back(
                     fmt::format("Service {} does not route to {}", patch->service, diagnosis.survivor));
@@ -261,10 +278,13 @@ class Heal {
                 diagnosis.problems.push_back(fmt::format("the scripts in ConfigMap {} assume another master than {}",
                                                          patch->config_map, diagnosis.survivor));
             if (const auto* annotate = std::get_if<Annotate>(&step.action);
-                annotate && annotate->values.begin()->second.empty())
-                diagnosis.problems.push_back(fmt::format(
+                annotate && annotate->values.begin()->second.empty()) {
+                std::string problem = fmt::format(
                     "Service {} has an outdated annotation: the master is back on the chart's initial master pod",
-                    annotate->service));
+                    annotate->service);
+                if (!std::ranges::contains(diagnosis.problems, problem))
+                    diagnosis.problems.push_back(std::move(problem));
+            }
             if (const auto* label = std::get_if<PatchLabel>(&step.action); label && step.id.starts_with("unlabel"))
                 diagnosis.problems.push_back(
                     fmt::format("pod {} has the master label {}={}, but should not be the master", label->pod,

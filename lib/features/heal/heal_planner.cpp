@@ -16,6 +16,8 @@
 #include "promotion/master_address.h"
 #include "promotion/planner.h"
 #include "promotion/postponed_saves.h"
+#include "promotion/promotion_record_steps.h"
+#include "promotion/restart_protection.h"
 #include "promotion/save_steps.h"
 #include "promotion/script_steps.h"
 #include "promotion/switch_input.h"
@@ -93,6 +95,9 @@ class HealPlanner {
         follow_service();
         if (options_.postpones_saves) postpone_saves(plan_, options_.saved);
         add_replication_logins(state_, plan_);
+        const bool is_part = options_.is_part;
+        add_restart_protection(state_, {.may_replace_pod = !is_part, .returns_home = is_part}, plan_);
+        add_promotion_record(state_, plan_);
         return std::move(plan_);
     }
 

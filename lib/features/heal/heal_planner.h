@@ -24,6 +24,7 @@ struct HealOptions {
     std::optional<Millis> timeout = {};  // until the replicas are in sync; nullopt: while they advance
     bool probe = true;                   // write a key at the end
     bool follows_service = true;         // finally point the replicas at the master Service, if they should follow it
+    bool is_part = false;                // of a larger change, which replaces the pods itself
     // For a guard; see promotion/postponed_saves.h.
     bool postpones_saves = false;
     std::set<std::string> saved = {};

@@ -31,6 +31,7 @@
 #include "observe/observe.h"
 #include "promotion/access_needed.h"
 #include "promotion/await_sentinels.h"
+#include "promotion/checks/restart_check.h"
 #include "promotion/engine_choice.h"
 #include "promotion/switch_options.h"
 #include "promotion/switch_steps.h"
@@ -249,7 +250,8 @@ class Migration {
         const bool ignores_new_sentinels = std::erase(options.overrides, new_sentinels_check) > 0;
         options.probe = options.probe && replicates_own_keys();
         if (model::watched_by_sentinels(state)) options.engine = failover::choose_migration_engine(state, to, options);
-        TRY_ASSIGN(std::vector<Check> checks, switch_checks(state, to, options, input.masterauth_change, way_out));
+        TRY_ASSIGN(std::vector<Check> checks,
+                   switch_checks(state, to, options, input.masterauth_change, way_out, input.target_flags));
         std::erase_if(checks, [&](const Check& check) {
             return (check.name == failover::check_names::sentinels &&
                     (all_left_out || (input.back && !input.groups.new_ones.empty()))) ||
@@ -353,6 +355,9 @@ class Migration {
         TRY_ASSIGN(std::vector<Check> checks, check_sentinel_clients(context_, state_, groups.old_ones, overrides));
         TRY(add_sentinel_checks(groups, ignores_new_sentinels, checks));
         Plan plan = plan_finish(state_, sides_, history_, own_logins());
+        // An operator keeps its nodes detached.
+        if (!is_led(state_, sides_.source))
+            failover::add_restart_check(state_, failover::unsaved_role_risk(state_, {sides_.source}), plan);
         for (const kube::Service& service : state_.movable_services)
             if (service.meta.annotations.contains(migrated_annotation))
                 plan.notes.push_back(fmt::format(
@@ -396,7 +401,7 @@ class Migration {
     // `warning` describes the data loss. If it is set, the user must confirm with the instance's name.
     Result<changes::Ended> run_plan(Plan plan, std::vector<Check> checks, std::string_view what,
                                     std::string warning = {}) {
-        plan.checks = std::move(checks);
+        plan.checks.insert_range(plan.checks.begin(), std::move(checks));
         plan.other = context_.other_system();
         plan.new_nodes = side_of(state_, sides_.target);
         std::ranges::sort(plan.sentinels);

@@ -3,7 +3,6 @@
 #include "base/interrupt.h"
 #include "checks/check_names.h"
 #include "failover/switching.h"
-#include "rules/drift_remedy.h"
 #include "runner/gitops_watch.h"
 
 #include <fmt/core.h>
@@ -39,12 +38,6 @@ class AskingPartObserver final : public changes::PartObserver {
     changes::ChangeObserver& user_;
 };
 
-// The larger change returns the master to its initial pod, or ends with its own warning.
-changes::OperationResult without_drift_remedy(changes::OperationResult result) {
-    for (const bool can_be_hardened : {true, false}) std::erase(result.achieved, rules::drift_remedy(can_be_hardened));
-    return result;
-}
-
 }  // namespace
 
 Result<changes::Report> switch_with_retry(Context& context, failover::SwitchOptions options, bool watched,
@@ -57,7 +50,7 @@ Result<changes::Report> switch_with_retry(Context& context, failover::SwitchOpti
     for (int tries = 1;; tries++) {
         TRY_ASSIGN(const changes::Ended ended, switch_master(context, "switchover", options, of_switch, &parent));
         if (!ended) return fail(ErrorCode::internal, "the failover was planned but not run");
-        if (of_switch.answer || ended->report.changed) TRY(observer.part_ended(without_drift_remedy(*ended)));
+        if (of_switch.answer || ended->report.changed) TRY(observer.part_ended(*ended));
         TRY(of_switch.answer);
         if (ended->report.committed) parent.mark_changed();
         for (const Error& error : ended->report.errors)

@@ -425,6 +425,7 @@ class Roll {
         options.promote = node;
         options.from = state().masters.agreed;
         options.overrides = job_.overrides;
+        options.returns_home = true;
         TRY_ASSIGN(const changes::Report report,
                    switch_with_retry(context_, options, !state().sentinels.empty(), run, observer_));
         using enum changes::Outcome;

@@ -64,7 +64,7 @@ struct KubernetesState {
     Fact<std::vector<kube::DisruptionBudget>> budgets;       // those that cover pods of the instance
     std::map<std::string, Result<kube::K8sNode>> k8s_nodes;  // those that pods of the instance run on
     std::vector<kube::Review> reviews;                       // one for each permission that the change needs
-    std::vector<kube::Review> script_reviews;                // for patching scripts that depend on another pod
+    std::vector<kube::Review> script_reviews;                // for patching scripts, and protecting a failover
     Fact<std::string> lock_holder;                           // of the instance's Lease; empty if it is free
     std::optional<int64_t> credential_seconds;  // until it expires; nullopt if it does not, or that is unknown
     std::optional<Error> services_error;        // why the Services or their endpoints could not be listed
@@ -94,12 +94,13 @@ struct InstanceState : fleet::InstanceResources {
     std::vector<std::string> ignored;  // codes of findings that the user accepts
     int64_t missing_pods = 0;          // Redis pods that a StatefulSet specifies, but that are absent or terminating
 
-    std::vector<std::string> sets_in_upgrade;   // its listed StatefulSets that have the annotation of a rollout
-    Fact<Operations> operations;                // for a verdict on health (health/assessment.h)
-    Fact<GuardLease> guard;                     // in Kubernetes, for a report on protection (observe::Purpose)
-    bool has_unread_sentinels = false;          // on plain hosts, Sentinels may exist that are not among `sentinels`
-    SentinelGroup sentinel_group;               // Depth::details and Depth::measurements
-    std::optional<KubernetesState> kubernetes;  // from Depth::measurements on
+    std::vector<kube::StatefulSet> stateful_sets;  // those that own its pods, where they were listed
+    std::vector<std::string> sets_in_upgrade;      // its listed StatefulSets that have the annotation of a rollout
+    Fact<Operations> operations;                   // for a verdict on health (health/assessment.h)
+    Fact<GuardLease> guard;                        // in Kubernetes, for a report on protection (observe::Purpose)
+    bool has_unread_sentinels = false;             // on plain hosts, Sentinels may exist that are not among `sentinels`
+    SentinelGroup sentinel_group;                  // Depth::details and Depth::measurements
+    std::optional<KubernetesState> kubernetes;     // from Depth::measurements on
 
     NodeState& add_node(const fleet::Node& found);
     SentinelState& add_sentinel(const fleet::Node& found);

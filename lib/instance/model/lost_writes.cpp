@@ -13,7 +13,7 @@ namespace redisctl::model {
 
 namespace {
 
-constexpr std::array<std::string_view, 3> loss_verdict_names{"unconfirmed", "kept", "lost"};
+constexpr std::array<std::string_view, 4> loss_verdict_names{"unconfirmed", "kept", "lost", "reverted"};
 constexpr std::string_view lost_writes_version = "version 1";
 
 std::optional<LostWrites> parse_loss_event(std::string_view line) {
@@ -29,7 +29,8 @@ std::optional<LostWrites> parse_loss_event(std::string_view line) {
                       .verdict = static_cast<LostWrites::Verdict>(verdict - loss_verdict_names.begin()),
                       .bytes = amount(4),
                       .keys = amount(5),
-                      .writes = amount(6)};
+                      .writes = amount(6),
+                      .since = words.size() > 7 ? parse_rfc3339(words[7]).value_or(0) : 0};
 }
 
 std::string describe_lost_amount(const LostWrites& event) {
@@ -64,6 +65,7 @@ std::string lost_writes_text(const std::vector<LostWrites>& events) {
         const std::string_view verdict = loss_verdict_names.at(static_cast<size_t>(event.verdict));
         text += fmt::format("\n{} {} {} {} {} {} {}", rfc3339(event.at), event.from, event.to, verdict, event.bytes,
                             event.keys, event.writes);
+        if (event.since > 0) text += " " + rfc3339(event.since);
     }
     return text;
 }
@@ -86,6 +88,12 @@ std::string describe(const LostWrites& event) {
                                what, rfc3339(event.at), from);
         case LostWrites::Verdict::kept:
             return fmt::format("{} with every write that the guard knows of", what);
+        case LostWrites::Verdict::reverted:
+            return fmt::format(
+                "the writes that only {0} had accepted since {1} were lost: a restart has undone that failover, and "
+                "{0} "
+                "has copied the data of {2}",
+                from, rfc3339(event.since), to);
         case LostWrites::Verdict::lost:
             break;
     }

@@ -1,4 +1,4 @@
-// What the replacement or the restart of a master has cost, as a guard has found it. Pure.
+// What the replacement or the restart of a master has cost. Pure.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@ struct LostWrites {
         unconfirmed,  // the old master was cut off, and may have accepted writes that no guard saw
         kept,         // the new master has every write that is known
         lost,
+        reverted,  // a restart has undone a failover, and `from` has copied the data of `to`
     };
 
     int64_t at = 0;  // when the old master failed, in seconds since the epoch; it identifies the event
@@ -24,14 +25,16 @@ struct LostWrites {
     Verdict verdict = Verdict::lost;
     // Lower bounds; 0 if unknown.
     int64_t bytes = 0, keys = 0, writes = 0;
+    int64_t since = 0;  // of a reverted failover: its time
 
+    bool is_loss() const { return verdict >= Verdict::lost; }
     bool operator==(const LostWrites&) const = default;
 };
 
 // Adds an event, or further evidence on one. Of too many events, the oldest is dropped.
 void add_evidence(std::vector<LostWrites>& events, const LostWrites& evidence);
 
-// "version 1", and a line "TIME FROM TO VERDICT BYTES KEYS WRITES" for each event. Empty without events.
+// "version 1", and a line "TIME FROM TO VERDICT BYTES KEYS WRITES [SINCE]" for each event. Empty without events.
 std::string lost_writes_text(const std::vector<LostWrites>& events);
 // Skips the lines that it cannot read.
 std::vector<LostWrites> parse_lost_writes(std::string_view text);

@@ -1,6 +1,7 @@
 #include "model/masters.h"
 
 #include "model/addresses.h"
+#include "model/isolation.h"
 #include "model/surviving_data.h"
 
 #include <fmt/format.h>
@@ -95,7 +96,7 @@ std::string why_no_candidate_for_master(const InstanceState& state) {
     if (const NodeState* node = denying_node(state))
         return fmt::format("{} denies access: {}", node->name, node->error()->message);
     for (const NodeState& node : state.nodes)
-        if (node.is_replica() && redis::is_parked(*node.view))
+        if (node.is_replica() && redis::is_parked(*node.view) && !has_started_detached(state, node))
             return fmt::format("{} was the master until an operation was interrupted", node.name);
     return "no node reports itself as master, and no replica is attached to an unreachable node";
 }

@@ -96,6 +96,9 @@ struct NodeState : ProcessState {
     std::optional<int64_t> lag_seconds;  // since the master received this replica's last acknowledgement
     std::optional<int64_t> restarts;     // of all containers of its pod
 
+    // The setting that marks a patched configuration, where that is read without the others (rules/initial_master.h).
+    std::optional<std::string> start_mark;
+
     // Depth::details.
     Fact<redis::NodeView> first_view;  // the reading at Depth::roles, for rules that compare two
     Abilities abilities;               // of redisctl's user, for the commands of a switch

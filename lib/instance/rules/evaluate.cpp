@@ -61,7 +61,6 @@ InstanceState evaluate(InstanceState state, const std::vector<model::ProxyAnswer
     explain_hand_over(state);
     add_worker_findings(state);
     advise_about_start_hook(state);
-    advise_about_hardening_rollout(state);
     judge(state);
     return state;
 }

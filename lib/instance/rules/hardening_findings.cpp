@@ -142,16 +142,6 @@ void find_prepared_services(Findings& out, const InstanceState& state) {
                     deploy_values_hint(out), out.command("harden", "--remove")));
 }
 
-// Until the first new pod exists, only the prepared Services tell this rollout from any other.
-bool is_hardening_rolling_out(const InstanceState& state) {
-    if (model::first_start_hook(state)) return !model::is_hardened(state);
-    const auto is_prepared = [](const kube::Service& service) {
-        return service.meta.annotations.contains(model::prepared_annotation);
-    };
-    const bool is_replacing_pod = state.missing_pods > 0 || std::ranges::any_of(state.nodes, &NodeState::terminating);
-    return is_replacing_pod && std::ranges::any_of(state.services, is_prepared);
-}
-
 // Empty if there is a master, or if the best data is unknown.
 std::string node_to_keep(const InstanceState& state) {
     const auto is_comparable = [](const NodeState& node) { return node.view && node.view->loading != true; };
@@ -236,15 +226,6 @@ void advise_about_start_hook(InstanceState& state) {
         replace_role_hints(state, out.command("heal", "--keep", best, "--apply"), "heal");
 }
 
-void advise_about_hardening_rollout(InstanceState& state) {
-    const auto drift = std::ranges::find(state.findings, "HOME_DRIFT", &Finding::code);
-    if (drift == state.findings.end() || !drift->hint.contains(" harden") || !is_hardening_rolling_out(state)) return;
-    const Findings out(state);
-    drift->hint = fmt::format("the hardening is being deployed; wait: {}\nif it does not finish: {}",
-                              out.command("wait", "--for", "healthy", "--timeout", "5m"), out.command("doctor"));
-    drift->hint_command.clear();
-}
-
 void explain_removed_master_pod(InstanceState& state, const std::vector<kube::StatefulSet>& sets) {
     const std::string master = absent_master_pod(state);
     const auto finding = std::ranges::find(state.findings, "NO_MASTER", &Finding::code);
@@ -322,8 +303,15 @@ void find_about_hardening(Findings& out, const InstanceState& state) {
 
 Hint hardening_upgrade(const InstanceState& state) {
     const std::string release = kube::label(state.pods.front()->meta, "app.kubernetes.io/instance");
-    return Hint::helm("upgrade", release, "CHART", "--version", "VERSION", "-n", state.ns, "--reuse-values", "-f",
-                      "harden.yaml");
+    const Hint upgrade = Hint::helm("upgrade", release, "CHART", "--version", "VERSION", "-n", state.ns,
+                                    "--reuse-values", "-f", "harden.yaml");
+    // Helm 4 applies server-side. It then fails on the files that a failover has patched, but still replaces the pods.
+    const auto is_applied_by_helm = [](const kube::Service& service) {
+        return service.has_applied_selector && std::ranges::count(service.meta.field_managers, "helm") > 0;
+    };
+    const bool would_conflict =
+        !patched_scripts(state).empty() && std::ranges::any_of(state.services, is_applied_by_helm);
+    return would_conflict ? upgrade.with("--force-conflicts") : upgrade;
 }
 
 std::optional<Hint> scale_for_self_fence(const InstanceState& state) {

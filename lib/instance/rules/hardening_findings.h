@@ -21,9 +21,6 @@ void find_missing_master_service(Findings& out, const InstanceState& state);
 // work, and otherwise to the one command that keeps the best data.
 void advise_about_start_hook(InstanceState& state);
 
-// Rewrites the `harden` hint of HOME_DRIFT to waiting, while a rollout replaces the pods for the hardening.
-void advise_about_hardening_rollout(InstanceState& state);
-
 // Adds to NO_MASTER that the master Service selects a pod beyond the size of its StatefulSet, if it does.
 void explain_removed_master_pod(InstanceState& state, const std::vector<kube::StatefulSet>& sets);
 

@@ -16,4 +16,12 @@ void report_lost_data(InstanceState& state, const NodeState& master) {
     add_findings(state, out);
 }
 
+void report_reverted_failover(InstanceState& state, const model::LostWrites& loss) {
+    Findings out(state);
+    out.add(Severity::warning, "WRITES_LOST", "", model::describe(loss),
+            fmt::format("find a backup to restore: {}\nto accept the loss: {}", out.command("backup list"),
+                        out.command("cli", "--node", loss.to, "--", "CONFIG", "RESETSTAT")));
+    add_findings(state, out);
+}
+
 }  // namespace redisctl::rules

@@ -2,14 +2,14 @@
 #include "model/addresses.h"
 #include "model/data_ranking.h"
 #include "model/hardening.h"
-#include "model/home.h"
+#include "model/isolation.h"
 #include "model/lag.h"
 #include "model/self_fence.h"
 #include "model/surviving_data.h"
 #include "model/system.h"
-#include "rules/drift_remedy.h"
 #include "rules/emergency_findings.h"
 #include "rules/findings.h"
+#include "rules/initial_master_findings.h"
 #include "rules/starting_replicas.h"
 
 #include <fmt/core.h>
@@ -63,8 +63,9 @@ void about_no_master(Findings& out, const InstanceState& state, const std::vecto
     if (!silent.empty())
         return add(fmt::format("no reachable node is a master; no response from {}", some_of(silent)),
                    out.cure_or("failover"));
-    const auto detached =
-        std::ranges::find_if(state.nodes, [](const auto& node) { return node.view && redis::is_parked(*node.view); });
+    const auto detached = std::ranges::find_if(state.nodes, [&](const NodeState& node) {
+        return node.view && redis::is_parked(*node.view) && !model::has_started_detached(state, node);
+    });
     if (detached == state.nodes.end())
         return add("no node is a master: every write is refused", out.cure_or("failover"));
     add(fmt::format("no node is a master: redisctl detached {} during an unfinished operation or `migrate finish`",
@@ -109,32 +110,6 @@ void about_count(Findings& out, const InstanceState& state, const std::vector<si
         out.add(Severity::info, "NO_REPLICAS", names.front(),
                 fmt::format("{} has no replica: no failover is possible, and there is no second copy of its data",
                             names.front()));
-}
-
-bool has_misrouted_writes(const InstanceState& state) {
-    return std::ranges::any_of(state.routes, [](const ServiceState& route) {
-        return route.type == "master" && route.routes_to != "master" && route.routes_to != "unknown";
-    });
-}
-
-void about_home(Findings& out, const InstanceState& state, const std::vector<size_t>& masters) {
-    if (masters.size() != 1) return;
-    const auto& node = state.nodes[masters.front()];
-    const std::string home = home_pod(state, state.system);
-    if (!model::assigns_fixed_roles(state) || node.pod.empty() || node.pod == home) return;
-    const bool is_home_down = std::ranges::any_of(state.nodes, [&](const NodeState& other) {
-        return other.pod == home && (!other.view || other.terminating || other.worker.has_failed());
-    });
-    // Hardening takes a rollout, which is too slow while writes fail.
-    const bool should_harden = model::is_hardening_advisable(state) && !has_misrouted_writes(state);
-    std::string hint = drift_remedy(should_harden, {"-n", state.ns, "--instance", state.name});
-    if (is_home_down)
-        hint = fmt::format("once {} is running again: {}", home, out.command(should_harden ? "harden" : "return-home"));
-    out.add(Severity::critical, "HOME_DRIFT", node.name,
-            fmt::format("{} is the master, but not the chart's initial master pod: restarting any pod can undo the "
-                        "failover and lose all writes made since then",
-                        node.name),
-            std::move(hint));
 }
 
 }  // namespace
@@ -195,7 +170,7 @@ void find_about_master(Findings& out, const InstanceState& state, const model::G
                             some_of(names)),
                 out.cure_or("replication-info"));
     }
-    about_home(out, state, masters);
+    find_home_drift(out, state);
 }
 
 }  // namespace redisctl::rules

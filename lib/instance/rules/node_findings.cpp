@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "fleet/refusal.h"
 #include "model/data_difference.h"
+#include "model/isolation.h"
 #include "model/lag.h"
 #include "model/liveness.h"
 #include "model/replication.h"
@@ -342,6 +343,11 @@ void find_about_nodes(Findings& out, const InstanceState& state, const model::Gr
             out.add(Severity::critical, "ORPHAN", node.name,
                     fmt::format("{} replicates from {}, which belongs to another instance: {}", node.name,
                                 foreign->node.name, foreign->why),
+                    out.command("heal"));
+        } else if (model::has_started_detached(state, node)) {
+            out.add(Severity::critical, "ORPHAN", node.name,
+                    fmt::format("{} was replaced as the master, and stays detached until its own writes are saved",
+                                node.name),
                     out.command("heal"));
         } else if (!followed && redis::is_parked(view) && state.masters.unselected.empty()) {
             out.add(Severity::critical, "ORPHAN", node.name,

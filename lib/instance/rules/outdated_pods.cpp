@@ -3,8 +3,10 @@
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "kube/rollout.h"
+#include "model/home.h"
 #include "redis/info_fields.h"
 #include "rules/findings.h"
+#include "rules/initial_master.h"
 
 #include <fmt/core.h>
 
@@ -65,6 +67,9 @@ void add_outdated_pods(InstanceState& state, std::span<const kube::StatefulSet> 
     std::vector<std::string> pods;
     for (const ProcessState* process : state.processes())
         if (process->outdated && std::ranges::count(pods, process->pod) == 0) pods.push_back(process->pod);
+    // POD_HELD_BACK reports that one.
+    if (const kube::StatefulSet* set = own_stateful_set(state); set != nullptr && is_held_back(*set))
+        std::erase(pods, model::initial_master_pod(state, state.system));
     if (pods.empty()) return;
 
     Findings out(state);

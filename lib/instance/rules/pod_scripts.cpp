@@ -5,6 +5,7 @@
 #include "fleet/process.h"
 #include "model/hardening.h"
 #include "model/home.h"
+#include "rules/initial_master.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -16,14 +17,6 @@
 namespace redisctl::rules {
 
 namespace {
-
-std::string script_code(std::string_view script) {
-    std::string code;
-    const std::string original = with_added_line(script, "");
-    for (const std::string_view line : split(original, '\n'))
-        if (!trim(line).starts_with('#')) code.append(line).push_back('\n');
-    return code;
-}
 
 // The runs of letters, digits and these other characters.
 std::set<std::string, std::less<>> script_words(std::string_view text, std::string_view others) {
@@ -191,6 +184,14 @@ void find_dependent_probes(Findings& out, const InstanceState& state) {
 
 }  // namespace
 
+std::string script_code(std::string_view script) {
+    std::string code;
+    const std::string original = without_added_line(script);
+    for (const std::string_view line : split(original, '\n'))
+        if (!trim(line).starts_with('#')) code.append(line).push_back('\n');
+    return code;
+}
+
 std::vector<DependentProbe> dependent_probes(const InstanceState& state, const kube::Pod& pod) {
     std::vector<DependentProbe> found;
     for (const kube::Container& container : pod.containers)
@@ -267,7 +268,7 @@ std::map<std::string, std::string> start_script_texts(const InstanceState& state
 }
 
 std::set<std::string> script_config_maps(const InstanceState& state) {
-    std::set<std::string> names;
+    std::set<std::string> names = start_config_maps(state);
     const bool has_own_sentinels = state.traits().is_unknown_chart && !state.sentinels.empty();
     for (const kube::Pod* pod : state.pods)
         for (const kube::Container* container : starting_containers(*pod))
@@ -323,12 +324,6 @@ void find_about_scripts(Findings& out, const InstanceState& state) {
     // HOME_DRIFT names the next step.
     if (!is_home && model::assigns_fixed_roles(state)) return out.add(Severity::info, "SCRIPTS_PATCHED", "", message);
     out.add(is_home ? Severity::warning : Severity::info, "SCRIPTS_PATCHED", "", message, out.command("return-home"));
-}
-
-void add_script_findings(InstanceState& state) {
-    Findings out(state);
-    find_about_scripts(out, state);
-    add_findings(state, out);
 }
 
 }  // namespace redisctl::rules

@@ -5,7 +5,7 @@
 // which erases its writes when that pod returns.
 #pragma once
 
-#include "base/shell_script.h"
+#include "base/file_patch.h"
 #include "fleet/node.h"
 #include "kube/objects.h"
 #include "rules/findings.h"
@@ -30,6 +30,9 @@ struct ScriptFile {
     std::string config_map, name;
     auto operator<=>(const ScriptFile&) const = default;
 };
+
+// The script without its comments, and without the line that redisctl has added.
+std::string script_code(std::string_view script);
 
 // A liveness or readiness probe that names another pod.
 struct DependentProbe {
@@ -72,8 +75,5 @@ std::string probe_remedy(const InstanceState& state);
 
 // PROBE_DEPENDS_ON_POD and SCRIPTS_PATCHED. Requires Instance::scripts.
 void find_about_scripts(Findings& out, const InstanceState& state);
-
-// Adds those findings to the state.
-void add_script_findings(InstanceState& state);
 
 }  // namespace redisctl::rules

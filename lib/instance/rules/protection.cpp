@@ -6,6 +6,7 @@
 #include "model/home.h"
 #include "model/self_fence.h"
 #include "model/services.h"
+#include "rules/condition/lasting_persistence.h"
 #include "rules/guard_alarms.h"
 #include "rules/guard_findings.h"
 #include "rules/hardening_findings.h"
@@ -50,7 +51,7 @@ std::optional<bool> is_failover_permanent(const InstanceState& state) {
 
     // A failover saves the roles with CONFIG REWRITE. In a pod, the command or a script may override them.
     if (!state.ns.empty()) return state.config_stays() ? std::nullopt : std::optional(false);
-    const auto lacks_file = [](const NodeState& node) { return node.view && node.view->config_file.empty(); };
+    const auto lacks_file = [&](const NodeState& node) { return node.view && !has_lasting_config(state, node); };
     if (std::ranges::any_of(state.nodes, lacks_file)) return false;
     return std::ranges::any_of(state.nodes, &NodeState::error) ? std::nullopt : std::optional(true);
 }

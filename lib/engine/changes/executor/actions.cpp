@@ -8,6 +8,7 @@
 #include "changes/executor/conditions.h"
 #include "changes/executor/divergent_writes.h"
 #include "changes/executor/passwords.h"
+#include "changes/executor/protection_actions.h"
 #include "changes/executor/replication_login.h"
 #include "changes/executor/script_patch.h"
 #include "changes/executor/switch_record.h"
@@ -300,7 +301,15 @@ class Performer {
         }
     }
 
-    Result<void> operator()(const DeletePod& pod) { return client_.delete_pod(pod.pod, pod.uid); }
+    Result<void> operator()(const DeletePod& pod) {
+        return client_.delete_pod(pod.pod, pod.uid, kube::Grace::shortest);
+    }
+
+    Result<void> operator()(const ReplacePod& replacement) { return replace_pod(client_, replacement); }
+
+    Result<void> operator()(const SetIsolation& isolation) { return set_isolation(client_, isolation); }
+
+    Result<void> operator()(const RecordPromotion& promotion) { return record_promotion(client_, promotion); }
 
     Result<void> operator()(const SaveDivergentWrites& save) {
         Result<DivergentWrites> unshared = save_divergent_writes(client_, save);

@@ -24,12 +24,13 @@ struct AssumptionTable {
     }
 
     Assumptions operator()(const AnyAction<HandOver, TakeBack, Promote, SentinelFailover, NotifySentinels,
-                                           SentinelsAgree, DeletePod> auto&) const {
+                                           SentinelsAgree, DeletePod, ReplacePod> auto&) const {
         return {RoleAssumption::confirmed, false};
     }
 
-    Assumptions operator()(const AnyAction<PatchSelector, PatchLabel, Annotate, WriteProbe, ServiceProbe, CloseClients,
-                                           Monitor, PatchScripts> auto&) const {
+    Assumptions operator()(
+        const AnyAction<PatchSelector, PatchLabel, Annotate, WriteProbe, ServiceProbe, CloseClients, Monitor,
+                        PatchScripts, SetIsolation, SetPartition, RecordPromotion> auto&) const {
         return {RoleAssumption::not_superseded, false};
     }
 

@@ -3,9 +3,11 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "changes/executor/passwords.h"
+#include "changes/executor/protection_actions.h"
 #include "changes/executor/script_patch.h"
 #include "changes/executor/sentinel_conditions.h"
 #include "changes/plan/service_step.h"
+#include "model/isolation.h"
 #include "redis/info_fields.h"
 #include "redis/sentinel_view.h"
 
@@ -178,7 +180,9 @@ class ConditionEvaluator {
         std::vector<std::string> pairs;
         pairs.reserve(service.selector.size());
         for (const auto& [key, value] : service.selector) pairs.push_back(fmt::format("{}={}", key, value));
-        return Holds::yes_if(std::ranges::equal(service.selector, c.selector),
+        // Later steps of the same plan add and remove that label.
+        const kube::Labels expected = model::without_admission({c.selector.begin(), c.selector.end()});
+        return Holds::yes_if(model::without_admission(service.selector) == expected,
                              fmt::format("Service {} selects {}", c.service, fmt::join(pairs, ",")));
     }
     Result<Holds> operator()(const EndpointsAre& c) const {
@@ -269,6 +273,7 @@ class ConditionEvaluator {
     }
 
     Result<Holds> operator()(const ScriptsHave& c) const { return holds(client_, c); }
+    Result<Holds> operator()(const PodReplaced& c) const { return holds(client_, c); }
     Result<Holds> operator()(const PasswordKept& c) const { return holds(client_, c); }
     Result<Holds> operator()(const SamePassword& c) const { return holds(client_, c); }
     Result<Holds> operator()(const LogsIn& c) const { return holds(client_, c, deadline_); }

@@ -98,7 +98,7 @@ class PlanExecution {
         }
         std::vector<const Step*> order;
         order.reserve(plan_.steps.size());
-        for (const Step& step : plan_.steps) order.push_back(&step);
+        for (const Step& step : std::span(plan_.steps).first(replacement_index(plan_))) order.push_back(&step);
         for (size_t i = first; i < order.size(); i++) {
             const Step& step = *order[i];
             // A node that was not attached will never be in sync, and a login could let it resync all the same.
@@ -165,6 +165,22 @@ class PlanExecution {
         report_.outcome = !report_.errors.empty() ? Outcome::incomplete
                           : report_.changed       ? Outcome::done
                                                   : Outcome::noop;
+        return std::move(report_);
+    }
+
+    Report replace_pod(Report earlier) {
+        report_ = std::move(earlier);
+        client_.stop_sharing();
+        for (const Step& step : std::span(plan_.steps).subspan(replacement_index(plan_))) {
+            // After a point of no return, nobody is asked.
+            const std::optional<Error> stop =
+                report_.committed && interrupt::count() == 0 ? std::nullopt : asked_to_stop(step);
+            Result<void> done = stop ? fail(*stop) : run(step);
+            if (done) continue;
+            add_warning(std::move(done).error().with_hint(Hint("status")));
+            break;
+        }
+        if (report_.changed && report_.outcome == Outcome::noop) report_.outcome = Outcome::done;
         return std::move(report_);
     }
 
@@ -343,6 +359,7 @@ class PlanExecution {
         const bool moves_master = !plan_.to.empty() && plan_.replica.empty();
         const bool only_waits =
             std::holds_alternative<Wait>(step.action) || std::holds_alternative<AwaitEndpoints>(step.action);
+        if (only_waits && is_protection_step(step)) return true;
         return only_waits && !step.commits && !(report_.committed && moves_master);
     }
 
@@ -874,6 +891,13 @@ std::string_view outcome_name(Outcome outcome) {
 Report execute(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
                const std::set<std::string>& begun, Readings known) {
     return PlanExecution(client, journal, observer, plan).forward(begun, std::move(known));
+}
+
+void execute_replacement(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
+                         Report& report) {
+    const bool has_succeeded = report.outcome == Outcome::done || report.outcome == Outcome::noop;
+    if (!has_succeeded || replacement_index(plan) == plan.steps.size()) return;
+    report = PlanExecution(client, journal, observer, plan).replace_pod(std::move(report));
 }
 
 Report undo(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,

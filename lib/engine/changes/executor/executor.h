@@ -65,6 +65,11 @@ class Observer {
 Report execute(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
                const std::set<std::string>& begun, Readings known = {});
 
+// Runs the steps that execute() has left for afterwards (see ReplacePod), up to the first that fails. `report` is that
+// of execute(), and gets the steps, and a warning for a failure.
+void execute_replacement(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
+                         Report& report);
+
 // Undoes the steps that a killed run had begun. Refused when the point of no return was passed.
 Report undo(InstanceClient& client, Journal& journal, Observer& observer, const Plan& plan,
             const std::set<std::string>& begun, Readings known = {});

@@ -111,7 +111,7 @@ class InstanceClient {
     virtual Result<void> await_endpoints(const std::string& service,
                                          const std::function<bool(const std::vector<kube::EndpointSlice>&)>& predicate,
                                          Deadline deadline) = 0;
-    virtual Result<void> delete_pod(const std::string& name, const std::string& uid) = 0;
+    virtual Result<void> delete_pod(const std::string& name, const std::string& uid, kube::Grace grace) = 0;
     virtual Result<void> merge_patch(const MergePatch& patch) = 0;
     virtual Result<kube::ConfigMapTexts> config_map(const std::string& name) = 0;
     virtual Result<void> patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) = 0;

@@ -17,7 +17,8 @@ bool is_action_among(const Action& action) {
 // The API server cannot be told to drop these requests, so one that is late would also outlast its undo.
 bool cannot_be_cancelled(const Action& action) {
     if (const auto* keep = std::get_if<KeepPassword>(&action)) return !keep->at.secret.empty();
-    return is_action_among<DeletePod, SetBootstrapNode, PatchScripts, CopyKeys>(action);
+    return is_action_among<DeletePod, ReplacePod, SetBootstrapNode, SetPartition, SetIsolation, PatchScripts, CopyKeys>(
+        action);
 }
 
 // A probe key expires, clients reconnect, a password file is only local, and a hello for the old master is no news.

@@ -239,10 +239,10 @@ Result<void> LiveInstanceClient::await_endpoints(
     return kube::await_endpoints(*client_, instance_.ns, name, predicate, deadline);
 }
 
-Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::string& uid) {
+Result<void> LiveInstanceClient::delete_pod(const std::string& name, const std::string& uid, kube::Grace grace) {
     TRY(fleet_.check_authority());
     if (!client_) return no_kubernetes();
-    return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request_timeout));
+    return kube::delete_pod(*client_, instance_.ns, name, uid, Deadline::after(api_request_timeout), grace);
 }
 
 Result<kube::ConfigMapTexts> LiveInstanceClient::config_map(const std::string& name) {

@@ -54,7 +54,7 @@ class LiveInstanceClient final : public InstanceClient {
     Result<void> await_endpoints(const std::string& service,
                                  const std::function<bool(const std::vector<kube::EndpointSlice>&)>& predicate,
                                  Deadline deadline) override;
-    Result<void> delete_pod(const std::string& node, const std::string& uid) override;
+    Result<void> delete_pod(const std::string& node, const std::string& uid, kube::Grace grace) override;
     Result<void> merge_patch(const MergePatch& patch) override;
     Result<kube::ConfigMapTexts> config_map(const std::string& name) override;
     Result<void> patch_config_map(const std::string& name, const std::vector<kube::PatchOp>& ops) override;

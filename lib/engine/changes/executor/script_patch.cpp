@@ -1,7 +1,7 @@
 #include "changes/executor/script_patch.h"
 
+#include "base/file_patch.h"
 #include "base/json_values.h"
-#include "base/shell_script.h"
 #include "kube/changes.h"
 
 #include <fmt/core.h>
@@ -22,7 +22,7 @@ Result<void> patch_scripts(InstanceClient& client, const PatchScripts& patch) {
                         Hint("status"));
         const std::string path = kube::json_pointer({"data", name});
         ops.push_back({"test", path, kube::json_text(file->second)});
-        ops.push_back({"replace", path, kube::json_text(with_added_line(file->second, patch.line))});
+        ops.push_back({"replace", path, kube::json_text(with_added_line(name, file->second, patch.line))});
     }
     TRY(client.patch_config_map(patch.config_map, ops));
 

@@ -67,8 +67,8 @@ class SharedReadingClient final : public InstanceClient {
     Result<void> annotate(const std::string& service, const std::map<std::string, std::string>& values) override {
         return direct().annotate(service, values);
     }
-    Result<void> delete_pod(const std::string& name, const std::string& uid) override {
-        return direct().delete_pod(name, uid);
+    Result<void> delete_pod(const std::string& name, const std::string& uid, kube::Grace grace) override {
+        return direct().delete_pod(name, uid, grace);
     }
     Result<void> merge_patch(const MergePatch& patch) override { return direct().merge_patch(patch); }
     Result<kube::ConfigMapTexts> config_map(const std::string& name) override { return direct().config_map(name); }

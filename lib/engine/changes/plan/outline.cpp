@@ -5,6 +5,7 @@
 #include "changes/plan/service_step.h"
 #include "changes/plan/steps.h"
 #include "model/addresses.h"
+#include "model/isolation.h"
 #include "redis/node_view.h"
 
 #include <fmt/core.h>
@@ -32,7 +33,7 @@ bool action_sends(const Action& action, const std::string& node, const Words& wo
 }
 
 bool is_bookkeeping_command(const Words& words) {
-    const std::vector<Words> prefixes{{"MULTI"}, {"EXEC"}, {"WAIT"}, {"CONFIG", "REWRITE"}, {"CONFIG", "RESETSTAT"}};
+    const std::vector<Words> prefixes{{"MULTI"}, {"EXEC"}, {"WAIT"}, {"CONFIG", "RESETSTAT"}};
     return std::ranges::any_of(prefixes, [&](const Words& prefix) { return is_command(words, prefix); });
 }
 
@@ -50,9 +51,13 @@ class OutlineBuilder {
     std::vector<OutlineLine> build(std::span<const Step> steps) {
         for (const Step& step : steps) {
             step_ = &step;
-            std::visit([this](const auto& action) { add_action(action); }, step.action);
+            if (is_protection_step(step) && !std::holds_alternative<Send>(step.action))
+                add_protection();
+            else
+                std::visit([this](const auto& action) { add_action(action); }, step.action);
         }
         for (OutlineLine& line : lines_) std::ranges::sort(line.names, natural_less);
+        std::ranges::stable_partition(lines_, [](const OutlineLine& line) { return line.purpose < Purpose::protect; });
         return std::move(lines_);
     }
 
@@ -82,6 +87,10 @@ class OutlineBuilder {
     }
 
     void add_sentence() { add({.text = step_->why}); }
+
+    void add_protection() {
+        if (is_changing(step_->action)) add({.purpose = Purpose::protect, .text = step_->why});
+    }
 
     void add_disconnection(const std::string& node) { add_command(Purpose::disconnect, node, "CLIENT KILL"); }
 
@@ -137,6 +146,8 @@ class OutlineBuilder {
                 add_replicaof(to.node, words);
             else if (is_command(words, {"CLIENT", "KILL"}))
                 add_disconnection(to.node);
+            else if (words == Words{"CONFIG", "REWRITE"})
+                add_command(Purpose::persist, to.node, shell_line(words));
             else if (stops_writes(*step_))
                 add_command(Purpose::stop_writes, to.node, shell_line(words));
             else if (!is_detail && !ends_pause && !is_bookkeeping_command(words) &&
@@ -188,7 +199,8 @@ class OutlineBuilder {
     }
 
     void add_action(const PatchLabel& patch) {
-        if (patch.key == kube::pod_name_label) return;  // only lets a selector name the pod
+        // These only let a selector match the pod.
+        if (patch.key == kube::pod_name_label || patch.key == model::admission_label) return;
         if (!plan_.is_switch()) return add_sentence();
         if (step_->id.starts_with("unlabel-")) return;  // the other half of moving the label
         const std::string label = fmt::format("label {}={}", patch.key, patch.to);
@@ -228,6 +240,7 @@ class OutlineBuilder {
     void add_action(const ServiceProbe& /*probe*/) {}
     void add_action(const SentinelsAgree& /*wait*/) {}
     void add_action(const Annotate& /*record*/) {}
+    void add_action(const RecordPromotion& /*record*/) {}
 
     // A new kind of action is shown until someone decides that it is routine.
     template <class Other>
@@ -284,20 +297,24 @@ std::vector<OutlineLine> outline_of(const Plan& plan) {
     const bool leads_clients = std::ranges::any_of(lines, [](const OutlineLine& line) {
         return line.purpose == Purpose::move_clients || line.purpose == Purpose::notify;
     });
+    const auto end_of_switch = [&] {
+        return std::ranges::find_if(lines, [](const OutlineLine& line) { return line.purpose >= Purpose::protect; });
+    };
     if (std::ranges::count(lines, Purpose::repoint, &OutlineLine::purpose) == 0)
-        lines.push_back({.purpose = Purpose::repoint, .text = "no other replica needs REPLICAOF"});
+        lines.insert(end_of_switch(), {.purpose = Purpose::repoint, .text = "no other replica needs REPLICAOF"});
     if (leads_clients) {
         explain_early_move(plan, lines);
         return lines;
     }
     const auto last = std::ranges::find(lines.rbegin(), lines.rend(), Purpose::disconnect, &OutlineLine::purpose);
-    lines.insert(last == lines.rend() ? lines.end() : last.base(),
+    lines.insert(last == lines.rend() ? end_of_switch() : last.base(),
                  {.purpose = Purpose::move_clients, .text = "you or your proxy must point them at " + plan.to});
     return lines;
 }
 
 bool is_routine(const Plan& plan, const Step& step) {
-    return outline_of(plan, {&step, 1}).empty();
+    const auto saves_roles = [](const OutlineLine& line) { return line.purpose == Purpose::persist; };
+    return std::ranges::all_of(outline_of(plan, {&step, 1}), saves_roles);
 }
 
 bool stops_writes(const Step& step) {

@@ -21,7 +21,9 @@ enum class Purpose : uint8_t {
     move_clients,
     notify,
     disconnect,
-    configure
+    configure,
+    protect,
+    persist
 };
 
 // One command with all its recipients.

@@ -160,11 +160,15 @@ struct ScriptsHave {
 struct LinkIsDown {
     std::string node;
 };
-using Condition =
-    std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused, HandsOver,
-                 OffsetGapAtMost, SelectorIs, EndpointsAre, LabelIs, AnnotationIs, PodGone, SentinelsName, SentinelSees,
-                 SentinelsSeeReplica, SentinelInFailover, SentinelIdle, SentinelKnows, SentinelForgot, SentinelWatches,
-                 SentinelSettings, PasswordKept, SamePassword, LogsIn, OnePassword, ScriptsHave, LinkIsDown>;
+// Another pod than the one with this uid has the name. It is Ready, and the master lists it as online.
+struct PodReplaced {
+    std::string pod, uid, master;
+};
+using Condition = std::variant<RoleIs, SameProcess, Follows, FollowsAddress, ListedBy, SettingIs, WritesRefused,
+                               HandsOver, OffsetGapAtMost, SelectorIs, EndpointsAre, LabelIs, AnnotationIs, PodGone,
+                               SentinelsName, SentinelSees, SentinelsSeeReplica, SentinelInFailover, SentinelIdle,
+                               SentinelKnows, SentinelForgot, SentinelWatches, SentinelSettings, PasswordKept,
+                               SamePassword, LogsIn, OnePassword, ScriptsHave, LinkIsDown, PodReplaced>;
 
 // --- Actions. ---
 
@@ -390,9 +394,8 @@ struct CopyKeys {
     std::string secret;
     std::map<std::string, std::string> to_from;
 };
-// Puts one line at the top of shell scripts in a ConfigMap, in place of an earlier one (rules/pod_scripts.h). An
-// empty line only removes that. Then it changes an annotation of the pods, which makes the kubelet update their files
-// at once.
+// Adds one line to files of a ConfigMap, in place of an earlier one (base/file_patch.h). An empty line only removes
+// that. Then it changes an annotation of the pods, which makes the kubelet update their files at once.
 struct PatchScripts {
     std::string ns, config_map;
     std::vector<std::string> files;
@@ -401,11 +404,33 @@ struct PatchScripts {
     std::string annotation, value;  // an empty value removes the annotation
     int64_t settle_ms = 0;
 };
-using Action =
-    std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote, CatchUp,
-                 PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe, DeletePod,
-                 SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys, AwaitFullSync,
-                 SetBootstrapNode, CopyUsers, CloseClients, WatchLogins, PatchScripts, CopyReplicationLogin>;
+// Labels these pods, and makes the Services select only pods with that label (model/isolation.h). With `isolates`
+// false, it removes both again.
+struct SetIsolation {
+    std::string ns;
+    std::vector<std::string> services, pods;
+    bool isolates = true;
+};
+// Keeps the only pod of a StatefulSet out of rolling updates, or ends that.
+struct SetPartition {
+    std::string ns, stateful_set;
+    bool holds = true;
+};
+// Deletes a replica's pod with its own grace period, so that its controller creates it again. This step and those after
+// it run only when the result of the others is verified, because that needs the node as it was.
+struct ReplacePod {
+    std::string pod, uid;
+};
+// Annotates the Services with the node's pod and its present replication ID (model/promotion_record.h).
+struct RecordPromotion {
+    std::string node, pod;
+    std::vector<std::string> services;
+};
+using Action = std::variant<Wait, Send, HandOver, TakeBack, SentinelFailover, SentinelsAgree, NotifySentinels, Promote,
+                            CatchUp, PatchSelector, AwaitEndpoints, PatchLabel, Annotate, WriteProbe, ServiceProbe,
+                            DeletePod, SaveDivergentWrites, Monitor, LogInAs, KeepPassword, SendPassword, CopyKeys,
+                            AwaitFullSync, SetBootstrapNode, CopyUsers, CloseClients, WatchLogins, PatchScripts,
+                            CopyReplicationLogin, SetIsolation, SetPartition, ReplacePod, RecordPromotion>;
 
 // A JSON merge patch (RFC 7386) of any Kubernetes object. Actions for a particular operator are translated to this by
 // an overload of merge_patch_of, so that the executor needs no knowledge of operators.
@@ -415,6 +440,9 @@ struct MergePatch {
     std::string node;  // a node in the object's cluster; if it is unknown, the target's cluster is used
 };
 MergePatch merge_patch_of(const SetBootstrapNode& lead);
+MergePatch merge_patch_of(const SetPartition& partition);
+// In the order in which no Service ever loses a pod that it should keep.
+std::vector<MergePatch> merge_patches_of(const SetIsolation& isolation);
 
 // False for actions that only wait or read. They need no journal entry and no lock.
 bool is_changing(const Action& action);
@@ -537,6 +565,9 @@ std::vector<Words> monitor_words(const Monitor& monitor);
 
 // The commands that notify one Sentinel.
 std::vector<Words> hello_commands(const NotifySentinels& notification, const NotifySentinels::Hello& word);
+
+// The index of the first ReplacePod step, or the number of steps.
+size_t replacement_index(const Plan& plan);
 
 // The point of no return; nullptr: the plan has none.
 const Step* commit_step(const Plan& plan);

@@ -62,6 +62,7 @@ REDISCTL_ALTERNATIVE(LogsIn, "logsIn", f("node", x.node), f("password", x.passwo
 REDISCTL_ALTERNATIVE(OnePassword, "onePassword", f("node", x.node), f("user", x.user), f("expected", x.expected))
 REDISCTL_ALTERNATIVE(ScriptsHave, "scriptsHave", f("configMap", x.config_map), f("files", x.files), f("line", x.line))
 REDISCTL_ALTERNATIVE(LinkIsDown, "linkIsDown", f("node", x.node))
+REDISCTL_ALTERNATIVE(PodReplaced, "podReplaced", f("pod", x.pod), f("uid", x.uid), f("master", x.master))
 
 REDISCTL_ALTERNATIVE(Wait, "wait", f("timeoutMs", x.timeout_ms))
 REDISCTL_ALTERNATIVE(Send, "send", f("to", x.to))
@@ -115,6 +116,12 @@ REDISCTL_ALTERNATIVE(WatchLogins, "watchLogins", f("node", x.node), f("user", x.
 REDISCTL_ALTERNATIVE(PatchScripts, "patchScripts", f("namespace", x.ns), f("configMap", x.config_map),
                      f("files", x.files), f("line", x.line), f("pods", x.pods), f("annotation", x.annotation),
                      f("value", x.value), f("settleMs", x.settle_ms))
+REDISCTL_ALTERNATIVE(SetIsolation, "setIsolation", f("namespace", x.ns), f("services", x.services), f("pods", x.pods),
+                     f("isolates", x.isolates))
+REDISCTL_ALTERNATIVE(SetPartition, "setPartition", f("namespace", x.ns), f("statefulSet", x.stateful_set),
+                     f("holds", x.holds))
+REDISCTL_ALTERNATIVE(ReplacePod, "replacePod", f("pod", x.pod), f("uid", x.uid))
+REDISCTL_ALTERNATIVE(RecordPromotion, "recordPromotion", f("node", x.node), f("pod", x.pod), f("services", x.services))
 
 REDISCTL_FIELDS(NotifySentinels::Hello, f("sentinel", x.sentinel), f("byHost", x.by_host), f("byPort", x.by_port),
                 f("byId", x.by_id), f("fromHost", x.from_host), f("fromPort", x.from_port), f("host", x.host),

@@ -1,8 +1,10 @@
 #include "base/json_values.h"
 #include "base/shell_words.h"
+#include "base/text.h"
 #include "changes/plan/plan.h"
 #include "changes/plan/selector_patch.h"
 #include "changes/plan/steps.h"
+#include "model/promotion_record.h"
 
 #include <fmt/core.h>
 #include <fmt/ranges.h>
@@ -73,10 +75,21 @@ std::vector<std::string> lines_of_hand_over(const HandOver& over) {
 std::vector<std::string> lines_of_script_patch(const PatchScripts& patch) {
     const std::string files = fmt::format("ConfigMap {}, {}", patch.config_map, fmt::join(patch.files, ", "));
     const std::string annotation = patch.annotation + (patch.value.empty() ? "-" : "=" + patch.value);
-    std::vector<std::string> lines{
-        patch.line.empty() ? files + ": remove the line that redisctl added" : files + ": begin with: " + patch.line,
-        fmt::format("kubectl annotate pod {} --overwrite {}", fmt::join(patch.pods, " "), annotation)};
+    std::vector<std::string> lines;
+    if (patch.line.empty()) lines.push_back(files + ": remove the line that redisctl added");
+    const char* place = patch.files.front().ends_with(".conf") ? "end with" : "begin with";
+    for (const std::string_view line : split(patch.line, '\n'))
+        if (!line.empty()) lines.push_back(fmt::format("{}: {}: {}", files, place, line));
+    lines.push_back(fmt::format("kubectl annotate pod {} --overwrite {}", fmt::join(patch.pods, " "), annotation));
     if (patch.settle_ms > 0) lines.push_back(fmt::format("wait {} ms for probes that are running", patch.settle_ms));
+    return lines;
+}
+
+std::vector<std::string> lines_of_merge_patches(const std::vector<MergePatch>& patches) {
+    std::vector<std::string> lines;
+    lines.reserve(patches.size());
+    for (const MergePatch& patch : patches)
+        lines.push_back(fmt::format("kubectl patch {} {} --type=merge -p '{}'", patch.plural, patch.name, patch.json));
     return lines;
 }
 
@@ -153,6 +166,11 @@ std::vector<Words> hello_commands(const NotifySentinels& notification, const Not
 const Step* commit_step(const Plan& plan) {
     const auto step = std::ranges::find_if(plan.steps, &Step::commits);
     return step == plan.steps.end() ? nullptr : &*step;
+}
+
+size_t replacement_index(const Plan& plan) {
+    const auto replaces = [](const Step& step) { return std::holds_alternative<ReplacePod>(step.action); };
+    return static_cast<size_t>(std::ranges::find_if(plan.steps, replaces) - plan.steps.begin());
 }
 
 MergePatch merge_patch_of(const SetBootstrapNode& lead) {
@@ -306,6 +324,16 @@ std::vector<std::string> lines_of(const Action& action) {
                 return Lines{fmt::format("kubectl patch redisfailover {} -n {} --type=merge -p '{}'", lead.failover,
                                          lead.ns, merge_patch_of(lead).json)};
             },
+            [](const SetIsolation& isolation) { return lines_of_merge_patches(merge_patches_of(isolation)); },
+            [](const SetPartition& partition) { return lines_of_merge_patches({merge_patch_of(partition)}); },
+            [](const ReplacePod& pod) {
+                return Lines{fmt::format("kubectl delete pod {} (uid {})", pod.pod, pod.uid)};
+            },
+            [](const RecordPromotion& promotion) {
+                return Lines{
+                    fmt::format("kubectl annotate service {} --overwrite {}=…: the time, and the replication ID of {}",
+                                fmt::join(promotion.services, " "), model::promotion_annotation, promotion.node)};
+            },
             [](const AwaitFullSync& copy) {
                 return Lines{fmt::format("wait until {} has finished its full resync", copy.node)};
             },
@@ -369,6 +397,9 @@ std::string sentence_of(const Condition& condition) {
                 return fmt::format("the Sentinels {} list {} as a replica", fmt::join(c.sentinels, ", "), c.node);
             },
             [](const PodGone& c) { return fmt::format("pod {} is gone (uid {})", c.pod, c.uid); },
+            [](const PodReplaced& c) {
+                return fmt::format("a new pod {} is Ready and replicates from {}", c.pod, c.master);
+            },
             [](const SentinelInFailover& c) { return fmt::format("{} is running a failover of {}", c.node, c.master); },
             [](const SentinelIdle& c) {
                 return fmt::format("{} is not in TILT mode and is not running a failover of {}", c.node, c.master);
@@ -400,8 +431,9 @@ std::string sentence_of(const Condition& condition) {
                                    password_location(c.password));
             },
             [](const ScriptsHave& c) {
-                return fmt::format("{} in ConfigMap {}: {}", fmt::join(c.files, ", "), c.config_map,
-                                   c.line.empty() ? "not patched" : "patched with " + c.line);
+                return fmt::format(
+                    "{} in ConfigMap {}: {}", fmt::join(c.files, ", "), c.config_map,
+                    c.line.empty() ? "not patched" : "patched with " + c.line.substr(0, c.line.find('\n')));
             },
             [](const LinkIsDown& c) { return fmt::format("the replication link of {} is down", c.node); },
             [](const OnePassword& c) {

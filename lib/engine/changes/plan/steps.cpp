@@ -102,6 +102,10 @@ Plan plan_about(const InstanceState& state, std::string command) {
     return plan;
 }
 
+bool is_protection_step(const Step& step) {
+    return step.id.contains("-initial-master");
+}
+
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action) {
     Step step;
     step.id = std::move(id);
@@ -208,11 +212,10 @@ std::string drift_text(const std::string& pod, const std::string& home, const st
 }
 
 void add_drift(Plan& plan, const std::string& service, const std::string& text) {
-    Step& step = add_step(
-        plan, "annotate-" + service,
-        text.empty() ? "Remove the annotation that records that the master differs from the chart's initial master."
-                     : "Annotate the Service to record that the master differs from the chart's initial master.",
-        "", Annotate{service, {{drift_annotation, text}}});
+    Step& step = add_step(plan, "annotate-" + service,
+                          fmt::format("{} Service {} that the master differs from the chart's initial master.",
+                                      text.empty() ? "Remove the record on" : "Record on", service),
+                          "", Annotate{service, {{drift_annotation, text}}});
     step.already = step.after = {AnnotationIs{service, drift_annotation, text}};
     make_best_effort(step);
 }

@@ -93,6 +93,9 @@ NotifySentinels::Hello hello_for(const std::string& sentinel, const redis::Senti
 // A plan without steps that names the instance.
 Plan plan_about(const InstanceState& state, std::string command);
 
+// Whether the step redirects, holds back, isolates or replaces the initial master, or ends that.
+bool is_protection_step(const Step& step);
+
 // Appends a step. The reference is valid until the next one is added.
 Step& add_step(Plan& plan, std::string id, std::string why, std::string node, Action action);
 

@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "checks/check_names.h"
+#include "model/persistence.h"
 #include "model/workers.h"
 #include "promotion/candidates.h"
 #include "promotion/checks/pre_checks.h"
@@ -441,6 +442,11 @@ Result<std::vector<Check>> emergency_checks(const InstanceState& state, const Sw
     check_loading("target-loading", target, pair.target, checks);
     check_priority(target, pair.target, checks);
     check_min_replicas(state, target, pair.target, checks);
+    // A silent master may have persisted its data.
+    const auto may_persist = [](const NodeState& node) { return model::persists(node) != false; };
+    if (!may_persist(pair.target) && std::ranges::any_of(state.nodes, may_persist))
+        Verdicts(checks, check_names::persistence, target, "an AOF or save points", Hint("doctor"))
+            .warn(target + " saves nothing to disk, so its restart would erase the data");
     check_other_replicas(state, options, target, checks);
     check_majority(state, checks);
     if (state.nodes.size() > 2 || !state.sentinels.empty()) check_address(state, target, checks);

@@ -8,6 +8,7 @@
 #include "model/workers.h"
 #include "promotion/checks/pre_checks_parts.h"
 #include "rules/broken_replicas.h"
+#include "rules/initial_master.h"
 
 #include <fmt/core.h>
 
@@ -123,6 +124,8 @@ void check_rollout(const InstanceState& state, Checks& out, Needs needs) {
     std::vector<std::string> running;
     std::vector<std::string> stalled;
     for (const kube::StatefulSet& set : *workloads) {
+        // Its partition stops the rollout, and a failover to its pod lifts that first.
+        if (needs == Needs::master_and_target && rules::is_held_back(set)) continue;
         const bool blocks = needs == Needs::all_nodes ? !set.settled() : is_replacing_pods(state, set);
         if (blocks)
             running.push_back(describe_rollout(set));

@@ -2,8 +2,6 @@
 #include "changes/plan/engines.h"
 #include "checks/acl_rules.h"
 #include "checks/check_names.h"
-#include "model/hardening.h"
-#include "model/home.h"
 #include "promotion/checks/pre_checks_parts.h"
 
 #include <fmt/format.h>
@@ -15,22 +13,6 @@
 namespace redisctl::failover {
 
 namespace {
-
-// What the chart does with a switch that it did not make.
-void check_system(const Pair& pair, Checks& out) {
-    const InstanceState& state = pair.state;
-    const bool leaves_home = !model::is_hardened(state) && pair.target_name != model::home_pod(state, state.system);
-    const bool is_undone = state.traits().home == model::Home::master_component && leaves_home;
-    // HOME_DRIFT warns of the other charts with fixed roles.
-    const bool lasts_until_restart = !is_undone && model::assigns_fixed_roles(state);
-    const std::string setup = model::setup_title(state.system);
-    Verdicts(out, "system", {},
-             lasts_until_restart ? "a setup that keeps the new master while its pods run"
-                                 : "a setup that keeps the new master after a restart",
-             "unless it is installed with Sentinel, this chart makes its initial master pod the master again at every "
-             "restart and upgrade")
-        .warn_unless(!is_undone, is_undone ? setup + " undoes a failover at a restart" : setup);
-}
 
 // The commands depend on the engine. Both nodes also need those that finish a switch which fails midway.
 std::vector<std::string_view> commands_for(const Pair& pair, bool master, Mode mode) {
@@ -137,7 +119,6 @@ void check_surroundings(const Pair& pair, Checks& out) {
     check_other_operations(pair.state, out);
     check_sentinels(pair, out);
     check_cluster_mode(pair.state, out);
-    check_system(pair, out);
 }
 
 }  // namespace redisctl::failover

@@ -18,11 +18,6 @@ bool is_in_comma_list(std::string_view word, std::string_view list) {
     return std::ranges::count(split(list, ','), word) > 0;
 }
 
-// The check `system` warns of the same problem as `drift`, before the master leaves its initial pod.
-std::string_view main_check_name(std::string_view check) {
-    return check == "system" ? "drift" : check;
-}
-
 std::string in_code_spelling(std::string_view word) {
     std::string code = upper(word);
     std::ranges::replace(code, '-', '_');
@@ -79,6 +74,7 @@ std::span<const NamedCheck> named_checks() {
         {"headless-service", "", "clients reach the master by a Service that cannot be moved",
          "MASTER_SERVICE_CANNOT_MOVE"},
         {"listed-once", "", "a node is known under two addresses", "NODE_LISTED_TWICE"},
+        {"restart", "", "after the change, a restart could lose writes; a planned change then needs `--confirm`"},
         {"reverse-login", "", "the master could not log in to the new master", "MASTER_CANNOT_LOG_IN"},
         {"rollback-login", "", "the replica could not log in to the master again", "REPLICA_CANNOT_LOG_IN"},
         {"sentinels-forget", "", "restarted Sentinels would forget the failover", "SENTINELS_FORGET_FAILOVER"},
@@ -134,7 +130,7 @@ std::span<const NamedCheck> named_checks() {
 }
 
 const NamedCheck* find_named_check(std::string_view word) {
-    const std::string code = in_code_spelling(main_check_name(word));
+    const std::string code = in_code_spelling(word);
     const auto is_named = [&](const NamedCheck& check) {
         return in_code_spelling(check.name) == code || (!check.code.empty() && check.code == code);
     };
@@ -143,7 +139,7 @@ const NamedCheck* find_named_check(std::string_view word) {
 }
 
 std::string problem_name(std::string_view check) {
-    const auto found = std::ranges::find(named_checks(), main_check_name(check), &NamedCheck::name);
+    const auto found = std::ranges::find(named_checks(), check, &NamedCheck::name);
     const bool is_finding = found != named_checks().end() && !found->code.empty() && !found->has_other_causes;
     return std::string(is_finding ? found->code : check);
 }

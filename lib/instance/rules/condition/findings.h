@@ -47,8 +47,6 @@ void find_about_wishes(Findings& out, const InstanceState& state, const kube::Fa
 // A part of it: what can be lost although nothing is wrong.
 void find_about_risks(Findings& out, const InstanceState& state, const Surroundings& surroundings);
 
-using model::persists;
-
 }  // namespace redisctl::rules
 
 namespace redisctl::rules {

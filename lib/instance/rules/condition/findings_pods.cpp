@@ -18,7 +18,7 @@ constexpr std::string_view labeller = "kubectl-shared";
 // Reports a node whose data survives a restart of its process, but not the deletion of its pod.
 void about_volume(Findings& out, const InstanceState& state, size_t i, const kube::PodCondition& pod) {
     const std::string* folder = state.nodes[i].find_setting("dir");
-    if (folder == nullptr || persists(state.nodes[i]) != true) return;
+    if (folder == nullptr || model::persists(state.nodes[i]) != true) return;
     std::string best, kind = "the container's file system";
     for (const kube::ContainerCondition& container : pod.containers)
         for (const auto& [path, volume] : container.mounts) {
