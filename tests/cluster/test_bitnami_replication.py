@@ -71,7 +71,7 @@ class Killed(Shop):
         self.assertIn(("CONTAINER_RESTARTED", MASTER), [(finding["code"], finding["node"]) for finding in doctor["findings"]])
 
     def test_the_masters_pod_is_gone_and_comes_back_empty(self):
-        """Replaced, and the loss is not guessed; then it is a second master, as its chart starts it: attached again, and led home."""
+        """Replaced, and the loss is not guessed; then it returns detached, not as a second master: attached again, and led home."""
         with self.shop.writer_direct(*SHOP_PODS, rate=500) as writer:
             self.until_healthy(MASTER)
             self.scale(0)
@@ -92,14 +92,14 @@ class Killed(Shop):
             count = self.shop.ask(new, "DBSIZE")
             eventually("the writer goes on", lambda: self.shop.ask(new, "DBSIZE") > count)
             self.scale(1)
-            self.until("it is back as a second master", lambda item: self.shop.roles()[MASTER] == "master" and item["health"] == "critical")
-            self.assertIn("SPLIT_BRAIN", self.codes(1))
-            healed = self.change("heal", "--apply", "--keep", new, "--confirm", "shop")
+            self.until("it is back, detached", lambda item: self.shop.roles()[MASTER] == "127?" and item["health"] == "critical")
+            self.assertIn("POD_ISOLATED", self.codes(1))
+            healed = self.change("heal", "--apply")
             self.check_result(healed, 0, "done", True)
             eventually("all follow it", lambda: self.shop.roles() == self.shop.settled(new), 30)
             self.shop.wait_until_online(new)
             self.assertEqual(self.shop.leads_to(SHOP_SERVICE), [new])
-            self.assertEqual(self.codes(1), {"HOME_DRIFT", "SCRIPTS_PATCHED"})
+            self.assertEqual(self.codes(0), {"HOME_DRIFT", "SCRIPTS_PATCHED"})
             eventually("its pod is ready", lambda: ready(pods(self.shop.namespace)[MASTER]), 60)
             self.check_lossless(self.change("return-home"), new, MASTER)
             self.until_healthy(MASTER)
@@ -186,7 +186,7 @@ class Promoted(Shop):
         flags = ["-n", self.shop.namespace, "--context", "test", "--via", "direct", "--confirm", "shop"]
         self.ask("drill", "allow", *flags, XDG_STATE_HOME=self.state)
         self.ask("drill", "switch", "--baseline", "1s", "--settle", "3s", *flags, XDG_STATE_HOME=self.state)
-        self.assertEqual(self.codes(1), {"HOME_DRIFT", "SCRIPTS_PATCHED"})
+        self.assertEqual(self.codes(0), {"HOME_DRIFT", "SCRIPTS_PATCHED"})
 
     def test_its_writes_survive_its_own_restart(self):
         """It must not resync from master-0, which has returned empty."""
@@ -255,7 +255,7 @@ class Promoted(Shop):
         self.assertEqual((self.shop.roles(), self.shop.selectors(SHOP_SERVICE)), (self.shop.settled(MASTER), self.shop.home))
 
         self.check_lossless(change_with(rules, "failover", "--promote", REPLICAS[0]), MASTER, REPLICAS[0])
-        self.assertEqual(self.shop.patched_scripts(), ["ping_liveness_master.sh", "ping_readiness_master.sh", "start-replica.sh"])
+        self.assertEqual(self.shop.patched_scripts(), ["ping_liveness_master.sh", "ping_readiness_master.sh", "start-master.sh", "start-replica.sh"])
         self.check_backup_is_unpatched()
         self.check_lossless(change_with(rules, "return-home"), REPLICAS[0], MASTER)
         self.assertEqual(self.shop.patched_scripts(), [])

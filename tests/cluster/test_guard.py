@@ -15,9 +15,10 @@ from world.switching import change_of, state_folder
 
 class Guard(Chart):
     def away(self, *arguments) -> None:
-        """my-redis-1 is the master."""
+        """my-redis-1 is the master, and Helm has removed the protection, so a new my-redis-0 starts as a master too."""
         done = self.change("failover", "--promote", "my-redis-1", *arguments)
         self.assertEqual(done.code, 0, done)
+        self.redis.remove_protection()
 
     def guard(self, *arguments):
         return self.begin("guard", *arguments)
@@ -125,11 +126,10 @@ class Guard(Chart):
         self.assertEqual(shop.change("failover", "--promote", names[1], XDG_STATE_HOME=self.state).code, 0)
         with shop.begin("guard") as guard, shop.writer_direct(names[1], rate=200) as writer:
             guard.until_event("watch", "started", names[1])
-            # The replica needs no guard: its start script is patched.
+            # Neither needs the guard, because their start scripts are patched.
             for pod in (names[0], names[2]):
                 shop.restart(pod)
                 eventually(f"all follow {names[1]}", lambda: shop.roles() == shop.settled(names[1]))
-            guard.until_event("attach", "done", names[0])
             self.assertEqual((writer.stop(f"{shop.ip(names[1])}:6379").lost, shop.leads_to(service)), (0, [names[1]]))
 
     def test_what_it_refuses(self):

@@ -10,9 +10,10 @@ from world.switching import POD_NAME, Switched
 
 class Heal(Chart):
     def away(self) -> None:
-        """my-redis-1 is the master, with a write of its own to keep."""
+        """my-redis-1 is the master, with a write of its own to keep, and Helm has removed the protection."""
         done = self.change("failover", "--promote", "my-redis-1")
         self.assertEqual(done.code, 0, done)
+        self.redis.remove_protection()
         self.redis.ask("my-redis-1", "SET", "order", "42")
         self.assertEqual(self.redis.ask("my-redis-1", "WAIT", 2, 2000), 2)
 

@@ -21,9 +21,8 @@ import speed
 class Looking(Away):
     def test_master_info(self):
         self.assertIn("role:slave", make("info", "replication").stdout)
-        # Exit 1: the chart makes my-redis-0 the master again at its next start (HOME_DRIFT).
-        document = self.document("master-info", "MasterInfo", *TARGET, code=1)
-        self.assertEqual((self.only(document["items"])["master"], [finding["code"] for finding in document["findings"]]), ("my-redis-1", ["HOME_DRIFT"]))
+        document = self.document("master-info", "MasterInfo", *TARGET)
+        self.assertEqual((self.only(document["items"])["master"], [finding["code"] for finding in document["findings"]]), ("my-redis-1", ["HOME_DRIFT", "SCRIPTS_PATCHED"]))
 
     def test_replica_lag(self):
         """Every pod but the one called -0: so it looks at the master, and not at one of the replicas."""

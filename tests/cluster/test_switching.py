@@ -44,12 +44,12 @@ class ThereAndBack(Chart):
 
     def test_away_from_home_is_loud(self):
         self.change("failover", "--promote", "my-redis-2")
-        status = self.document("status", "Status", "-n", self.redis.namespace, code=1)
+        status = self.document("status", "Status", "-n", self.redis.namespace, "--fail-on", "warning", code=1)
         drift = self.only([finding for finding in status["findings"] if finding["code"] == "HOME_DRIFT"], "finding")
-        self.assertEqual((drift["severity"], drift["node"]), ("critical", "my-redis-2"))
+        self.assertEqual((drift["severity"], drift["node"]), ("warning", "my-redis-2"))
         fail_back, = drift["hint"].splitlines()
         self.assertIn(f"redisctl return-home -n {self.redis.namespace} --instance my-redis", fail_back)
-        self.assertIn("HOME_DRIFT", self.ask("status", "-n", self.redis.namespace, code=1).out)
+        self.assertIn("HOME_DRIFT", self.ask("status", "-n", self.redis.namespace).out)
         refused = self.change("failover", "--promote", "my-redis-1")
         self.check_result(refused, 6, "refused", False)
         self.assertIn("HOME_DRIFT", refused.result["errors"][0]["message"], refused)
@@ -82,6 +82,7 @@ class Rights(Chart):
         self.check_state("my-redis-1")
         with self.redis.begin("guard", kubeconfig=switcher) as guard:
             guard.until_event("watch", "started", "my-redis-1")
+            self.redis.remove_protection()
             self.redis.restart("my-redis-0")
             guard.until_event("attach", "done", "my-redis-0")
             eventually("it follows", lambda: self.redis.roles() == self.redis.settled("my-redis-1"))
@@ -229,7 +230,7 @@ class Bitnami(Switching):
             self.check_lossless(there, names[0], names[1])
             self.assertEqual((shop.roles(), shop.leads_to(service)), (shop.settled(names[1]), [names[1]]))
             self.assertIn(f"{names[1]} instead of {names[0]}", shop.drift(service))
-            self.assertIn("HOME_DRIFT", [finding["code"] for finding in self.document("status", "Status", "-n", shop.namespace, code=1)["findings"]])
+            self.assertIn("HOME_DRIFT", [finding["code"] for finding in self.document("status", "Status", "-n", shop.namespace)["findings"]])
             # What a helm upgrade makes of it: the chart's selector beside ours, which nobody fits.
             kubectl("patch", "service", service, "-n", shop.namespace, "--type=merge", "-p", json.dumps({"spec": {"selector": shop.home[service]}}))
             eventually("the Service leads nowhere", lambda: shop.leads_to(service) == [])

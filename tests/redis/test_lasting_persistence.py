@@ -2,10 +2,12 @@
 import os
 import resource
 import shlex
+import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 
 from asking import Asking
+from program import REDISCTL, environment
 from servers import Server, eventually
 
 KEYS = 100
@@ -78,6 +80,13 @@ class WithFiles(Persistence):
         for server in self.master, self.replica:
             self.assertEqual(server.info("persistence")["aof_enabled"], "0")
             self.assertNotIn("appendonly yes", config_file(server))
+
+    def test_the_finding_stays_if_the_command_is_killed_before_its_rewrite(self):
+        self.master.command("CONFIG", "SET", "rdb-key-save-delay", 20_000)
+        with subprocess.Popen([REDISCTL, "config", "set", "appendonly", "yes", "--yes", *self.host], env=environment()) as running:
+            eventually("the AOF is on", lambda: self.master.info("persistence")["aof_enabled"] == "1")
+            running.kill()
+        self.assertIn(("MASTER_NOT_PERSISTENT", self.master.address), self.findings())
 
     def test_the_hint_of_doctor_lasts(self):
         for line in self.findings()["MASTER_NOT_PERSISTENT", self.master.address]["hint"].split(" && "):

@@ -16,7 +16,7 @@ from .observation import INTERRUPTED
 
 WORDS = os.environ.get("REDISCTL_AFTER_FAILOVER", "")
 SEED = os.environ.get("REDISCTL_AFTER_FAILOVER_SEED", "1")
-CONCURRENCY = int(os.environ.get("REDISCTL_AFTER_FAILOVER_JOBS", "8"))  # a trial mostly waits for probes
+CONCURRENCY = int(os.environ.get("REDISCTL_AFTER_FAILOVER_JOBS", "6"))  # a trial mostly waits for probes
 TRANSCRIPTS = (results.directory() or ROOT / "build" / "results") / "after-failover"
 COLUMNS = ("chart", "failover", "events", "acknowledged", "lost", "saved", "first finding", "first hint", "seconds",
            "verdict")

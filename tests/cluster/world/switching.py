@@ -19,10 +19,15 @@ from .kubectl import KUBECONFIG, delete_pods, eventually, get, kubectl, pods, re
 from .program import Answer, redisctl, start
 from .systems import FOLDER, System
 
+ADMITTED = "redisctl.io/admitted"
 DRIFT = "redisctl.io/drift"
+HELD_BACK = "redisctl.io/held-back"
+LOST_WRITES = "redisctl.io/lost-writes"
 OPERATION = "redisctl.io/operation"
 ORIGINAL_SELECTOR = "redisctl.io/original-selector"
 PATCH_MARK = "# added by redisctl"
+PATCH = re.compile(f"(?s:\n{PATCH_MARK}.*# end of the lines added by redisctl\n)|(?m:^.+{PATCH_MARK}.*\n)")
+PROMOTION = "redisctl.io/promotion"
 POD_NAME = "statefulset.kubernetes.io/pod-name"
 
 
@@ -56,6 +61,8 @@ class Switched:
 
     def change(self, command: str, *arguments, kubeconfig=None, timeout: float = 150, **extra) -> Change:
         answer = redisctl(*self.words(command), *arguments, kubeconfig=kubeconfig, timeout=timeout, **extra)
+        if "await-initial-master" in answer.out:
+            self.addresses = {name: pod["status"]["podIP"] for name, pod in pods(self.namespace).items() if "podIP" in pod["status"]}
         return change_of(answer)
 
     def begin(self, command: str, *arguments, kubeconfig=None, **extra) -> "RunningInCluster":
@@ -126,7 +133,9 @@ class Switched:
         return get("service", name, "-n", self.namespace)
 
     def selectors(self, *names) -> dict:
-        return {name: self.service(name)["spec"]["selector"] for name in names}
+        """Without the label that isolates the initial master; see isolating_services."""
+        selectors = {name: self.service(name)["spec"]["selector"] for name in names}
+        return {name: {key: value for key, value in selector.items() if key != ADMITTED} for name, selector in selectors.items()}
 
     def drift(self, name: str) -> str:
         return self.service(name)["metadata"].get("annotations", {}).get(DRIFT)
@@ -138,12 +147,34 @@ class Switched:
 
     def restore_scripts(self) -> None:
         for one in get("configmaps", "-n", self.namespace)["items"]:
-            data = {name: re.sub(f"(?m)^.*{PATCH_MARK}.*\n", "", text) for name, text in one.get("data", {}).items() if PATCH_MARK in text}
+            data = {name: PATCH.sub("", text) for name, text in one.get("data", {}).items() if PATCH_MARK in text}
             if not data:
                 continue
             kubectl("patch", "configmap", one["metadata"]["name"], "-n", self.namespace, "--type=merge", "-p", json.dumps({"data": data}))
             # A changed annotation makes the kubelet update the files at once.
             kubectl("annotate", "pods", "--all", "-n", self.namespace, "--overwrite", f"restored={time.monotonic_ns()}")
+
+    def isolating_services(self) -> list:
+        return [one["metadata"]["name"] for one in get("services", "-n", self.namespace)["items"] if ADMITTED in one["spec"].get("selector", {})]
+
+    def held_back_sets(self) -> list:
+        return [one["metadata"]["name"] for one in get("statefulsets", "-n", self.namespace)["items"] if HELD_BACK in one["metadata"].get("annotations", {})]
+
+    def has_patched_copy(self, pod: str) -> bool:
+        return self.ask(pod, "CONFIG", "GET", "syslog-ident")[1] == b"redisctl-redirected"
+
+    def remove_protection(self) -> None:
+        """A new pod of the initial master then starts as a master again."""
+        def patch(kind: str, name: str, body: dict) -> None:
+            kubectl("patch", kind, name, "-n", self.namespace, "--type=merge", "-p", json.dumps(body))
+
+        self.restore_scripts()
+        if services := self.isolating_services():
+            for name in services:
+                patch("service", name, {"spec": {"selector": {ADMITTED: None}}})
+            kubectl("label", "pods", "--all", "-n", self.namespace, f"{ADMITTED}-")
+        for name in self.held_back_sets():
+            patch("statefulset", name, {"metadata": {"annotations": {HELD_BACK: None}}, "spec": {"updateStrategy": {"rollingUpdate": None}}})
 
     def leads_to(self, service: str) -> list:
         slices = get("endpointslices", "-n", self.namespace, "-l", f"kubernetes.io/service-name={service}")["items"]
@@ -259,6 +290,10 @@ class Switched:
     def reset(self, master: str) -> None:
         """By hand, whatever was left behind: this pod is the empty master, the others follow it, the Services select as at home."""
         eventually(f"all pods of {self.namespace} answer", lambda: list(map(bool, self.roles().values())) == [True] * self.system.pods, 90)
+        if self.home:
+            self.remove_protection()
+            if self.has_patched_copy(self.names[0]):
+                self.restart(self.names[0])
         self.ask(master, "REPLICAOF", "NO", "ONE")
         for name in self.names:
             self.ask(name, "CONFIG", "SET", "min-replicas-to-write", "0")
@@ -266,10 +301,11 @@ class Switched:
                 self.ask(name, "REPLICAOF", self.ip(master), 6379)
         self.delete_all_keys(master)
         for name, selector in self.home.items():
-            if self.selectors(name)[name] != selector or self.drift(name):
+            service = self.service(name)
+            records = service["metadata"].get("annotations", {}).keys() & {DRIFT, LOST_WRITES, ORIGINAL_SELECTOR, PROMOTION}
+            if service["spec"].get("selector") != selector or records:
                 patch = [{"op": "replace", "path": "/spec/selector", "value": selector}]
-                for key in self.service(name)["metadata"].get("annotations", {}).keys() & {DRIFT, ORIGINAL_SELECTOR}:
-                    patch.append({"op": "remove", "path": f"/metadata/annotations/{key.replace('/', '~1')}"})
+                patch += [{"op": "remove", "path": f"/metadata/annotations/{key.replace('/', '~1')}"} for key in records]
                 api.change(KUBECONFIG, "PATCH", "service", name, self.namespace, patch)
         if self.system.has_probe_scripts:
             self.restore_scripts()
