@@ -68,7 +68,8 @@ class CopiedConfiguration(Chart):
         thaw = self.redis.freeze(OLD)
         self.addCleanup(thaw)
         self.let_replicas_notice()
-        self.assertEqual(self.change("failover", "--accept-data-loss", "--confirm", "my-redis", "--promote", NEW).code, 0)
+        done = self.change("failover", "--accept-data-loss", "--confirm", "my-redis", "--promote", NEW)
+        self.assertEqual(done.code, 0, done)
         self.redis.ask(NEW, "SET", "after", "1")
         thaw()
         self.redis.ask(OLD, "SET", "divergent", "1")
@@ -99,8 +100,8 @@ class StartScript(Switching):
         eventually("it follows", lambda: shop.roles() == shop.settled(new), 60)
         eventually("it is ready", lambda: ready(pods(shop.namespace)[old]), 60)
 
-        template = {"spec": {"template": {"metadata": {"annotations": {"changed": self.state}}}}}
-        kubectl("patch", "statefulset", "shop-redis-master", "-n", shop.namespace, "--type=merge", "-p", json.dumps(template))
+        template = json.dumps({"spec": {"template": {"metadata": {"annotations": {"changed": self.state}}}}})
+        kubectl("patch", "statefulset", "shop-redis-master", "-n", shop.namespace, "--type=merge", "-p", template)
         eventually("status shows the pod", lambda: "POD_HELD_BACK" in findings(shop.namespace), 30)
         self.check_lossless(shop.change("return-home", XDG_STATE_HOME=self.state), new, old)
         self.assertEqual(get("pod", old, "-n", shop.namespace)["metadata"]["annotations"]["changed"], self.state)

@@ -1,4 +1,4 @@
-"""Servers whose roles are flags forget a failover at a restart, so it needs the instance's name, and its loss is reported."""
+"""A failover that a restart would undo needs the instance's name, and its loss is reported."""
 import json
 import shlex
 

@@ -83,7 +83,8 @@ class WithFiles(Persistence):
 
     def test_the_finding_stays_if_the_command_is_killed_before_its_rewrite(self):
         self.master.command("CONFIG", "SET", "rdb-key-save-delay", 20_000)
-        with subprocess.Popen([REDISCTL, "config", "set", "appendonly", "yes", "--yes", *self.host], env=environment()) as running:
+        words = [REDISCTL, "config", "set", "appendonly", "yes", "--yes", *self.host]
+        with subprocess.Popen(words, env=environment()) as running:
             eventually("the AOF is on", lambda: self.master.info("persistence")["aof_enabled"] == "1")
             running.kill()
         self.assertIn(("MASTER_NOT_PERSISTENT", self.master.address), self.findings())
