@@ -281,7 +281,7 @@ class Promoted(Shop):
     def restore(self) -> None:
         """New pods, because the kubelet remembers a crash loop for ten minutes."""
         self.scale(1)
-        self.shop.restore_scripts()
+        self.shop.remove_protection()
         for pod in REPLICAS:
             if self.restarts(pod):
                 self.shop.restart(pod)

@@ -144,6 +144,7 @@ class GuardThatFailsOver(Chart):
     def away(self) -> None:
         done = self.change("failover", "--promote", "my-redis-1")
         self.assertEqual(done.code, 0, done)
+        self.redis.remove_protection()
 
     def guard(self, *arguments):
         self.writer = self.enterContext(self.redis.writer_inside("my-redis-2", "my-redis-master", rate=100))
