@@ -45,9 +45,7 @@ void read_guard_of_moved_master(Context& context, InstanceState& state) {
 }  // namespace
 
 void observe_initial_master(Context& context, InstanceState& state) {
-    rules::Findings leftovers(state);
-    rules::find_protection_leftovers(leftovers, state);
-    rules::add_findings(state, leftovers);
+    rules::add_held_back_and_isolated_pods(state);
 
     const bool is_away = std::ranges::contains(state.findings, "HOME_DRIFT", &Finding::code);
     if (!is_away && std::ranges::none_of(state.pods, has_patch_annotation)) return;

@@ -7,7 +7,6 @@
 
 #include "kube/objects.h"
 #include "model/instance_state.h"
-#include "net/endpoint.h"
 #include "rules/pod_scripts.h"
 
 #include <cstdint>

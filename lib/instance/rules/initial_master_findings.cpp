@@ -1,6 +1,5 @@
 #include "rules/initial_master_findings.h"
 
-#include "kube/revision.h"
 #include "model/hardening.h"
 #include "model/home.h"
 #include "model/isolation.h"
@@ -51,7 +50,8 @@ void find_held_back_pod(Findings& out, const InstanceState& state) {
     const std::string name = model::initial_master_pod(state, state.system);
     const bool is_master = std::ranges::count(state.masters.claimed, name) > 0;
     const bool is_at_home = is_master && state.masters.claimed.size() == 1;
-    if (!kube::is_outdated(*kube::pod_named(state.pods, name), *set)) {
+    const NodeState* node = state.node(name);
+    if (node == nullptr || !node->outdated) {
         if (!is_at_home) return;
         return out.add(Severity::warning, "POD_HELD_BACK", name,
                        fmt::format("{} is the master again, but a partition still keeps upgrades from it", name),
@@ -103,9 +103,11 @@ void find_home_drift(Findings& out, const InstanceState& state) {
             home_drift_hint(out, state, is_protected));
 }
 
-void find_protection_leftovers(Findings& out, const InstanceState& state) {
+void add_held_back_and_isolated_pods(InstanceState& state) {
+    Findings out(state);
     find_held_back_pod(out, state);
     find_isolated_pods(out, state);
+    add_findings(state, out);
 }
 
 void find_stale_redirect(Findings& out, const InstanceState& state) {

@@ -10,7 +10,7 @@ namespace redisctl::rules {
 void find_home_drift(Findings& out, const InstanceState& state);
 
 // POD_HELD_BACK and POD_ISOLATED.
-void find_protection_leftovers(Findings& out, const InstanceState& state);
+void add_held_back_and_isolated_pods(InstanceState& state);
 
 // START_STILL_REDIRECTED. Requires the settings.
 void find_stale_redirect(Findings& out, const InstanceState& state);
