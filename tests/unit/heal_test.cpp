@@ -137,8 +137,7 @@ TEST_CASE("Services move before the loser is fenced, and its writes are saved be
     const Plan plan = world.planned(diagnosis);
     CHECK(ids(plan) ==
           "route-redis route-redis-master endpoints-redis endpoints-redis-master fence save-redis-0 demote! "
-          "move-clients repoint move-clients-redis-0 record-promotion replicas-linked write annotate-redis "
-          "annotate-redis-master");
+          "move-clients repoint move-clients-redis-0 replicas-linked write annotate-redis annotate-redis-master");
     CHECK(plan.loss_bound == 90);
     CHECK(plan.loss_reason == "redis-0 has 3 writes that redis-1 does not have");
     CHECK(lines(plan, "fence") == Lines{"redis-0> CONFIG SET min-replicas-to-write 1000"});

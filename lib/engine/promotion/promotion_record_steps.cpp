@@ -71,7 +71,10 @@ void add_promotion_record(const InstanceState& state, Plan& plan) {
                                 model::promotion_annotation, "");
         if (has_unlisted_loss) removal.before = {AnnotationIs{name, model::lost_writes_annotation, losses}};
     }
-    const bool is_new = promotes_node(plan) || !record || record->pod != master->pod;
+    // A repair also records a failover by hand or by an older version, when it protects that.
+    const bool is_unrecorded =
+        record ? record->pod != master->pod : std::ranges::any_of(plan.steps, is_protection_step);
+    const bool is_new = promotes_node(plan) || is_unrecorded;
     if (!is_at_home && is_new && !services.empty())
         make_best_effort(add_step(part, "record-promotion",
                                   "Annotate the Services with this promotion, so that status notices if it is undone.",
