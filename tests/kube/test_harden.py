@@ -396,7 +396,7 @@ class Adoption(Harden):
         self.assertRegex(self.findings("status", "NO_MASTER")[0]["hint"], r"redisctl wait --for healthy.*\n.*redisctl heal")
 
     def test_a_failover_is_drift_only_until_the_release_is_hardened(self):
-        self.run_command("failover", "--promote", SECOND, "--yes", "--override", "latency")
+        self.run_command("failover", "--promote", SECOND, "--confirm", "my-redis", "--override", "latency")
         self.assertIn("redisctl harden", self.findings("status", "HOME_DRIFT")[0]["hint"])
         self.harden()
         self.run_command("status")

@@ -115,7 +115,7 @@ class Removal(Harden):
         self.assertEqual(os.listdir(self.directory(FIRST) / "redisctl"), ["my-backup.rdb"])
 
     def test_each_refusal_names_the_next_step(self):
-        self.run_command("failover", "--promote", SECOND, "--yes", "--override", "latency")
+        self.run_command("failover", "--promote", SECOND, "--confirm", "my-redis", "--override", "latency")
         self.harden()
         self.add_guard_lease("guard@pod/1/operation")
         self.assert_refused("GUARD_RUNNING", "helm .*uninstall redisctl")

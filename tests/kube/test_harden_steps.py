@@ -69,7 +69,7 @@ class Steps(Harden):
         def hint():
             return self.findings("status", "HOME_DRIFT")[0]["hint"]
 
-        self.run_command("failover", "--promote", SECOND, "--yes", "--override", "latency")
+        self.run_command("failover", "--promote", SECOND, "--confirm", "my-redis", "--override", "latency")
         values = self.values()
         self.run_command("harden", "--apply", "--yes")
         self.cluster.change("pods", THIRD, lambda pod: pod["metadata"].update(deletionTimestamp="2030-01-01T00:00:00Z"))

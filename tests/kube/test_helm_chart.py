@@ -82,7 +82,9 @@ class Chart(unittest.TestCase):
         bound = {each["roleRef"]["name"] for each in manifest if "roleRef" in each}
         roles = [each for each in manifest + documented("rbac.yaml") if each["metadata"]["name"] in bound]
         self.assertEqual(permissions(objects.values()) - permissions(roles), set())
-        self.assertEqual(permissions(each for each in roles if each["metadata"]["name"] != "redisctl-view") - permissions(objects.values()), set())
+        # Only a person's failover holds a pod back.
+        self.assertEqual(permissions(each for each in roles if each["metadata"]["name"] != "redisctl-view") - permissions(objects.values()),
+                         {("statefulsets", "patch")})
         readers = [objects["Role", f"ops-{name}"] for name in ("backup", "recorder", "exporter")]
         self.assertEqual({verb for _, verb in permissions(readers)}, {"get", "list"})
         self.assertNotIn("delete", {verb for _, verb in permissions(rendered("guard.evacuate=false").values())})

@@ -27,7 +27,7 @@ LONG_NAME = "payments-production-session-store-eu-west-redis"
 NODE = r"[\w.:/-]+"
 SHOWN_COMMAND = re.compile(rf"({NODE}(?:, {NODE})*)(?: and (\d+) more)?> ((?:FAILOVER TO|REPLICAOF) (?:NO ONE|{NODE}(?: \d+(?![.\d]))?))")
 SLOW_MACHINE = re.compile(r"warning: latency on .*\n(?: .*\n)*")
-ROUTINE = re.compile(r"redisctl:probe|test key|kubectl patch|CONFIG REWRITE|Annotate|Wait until")
+ROUTINE = re.compile(r"redisctl:probe|test key|kubectl patch|Annotate|Wait until")
 
 
 class NamedCluster(SystemCluster):
@@ -199,7 +199,7 @@ class PlainHosts(Visible):
         plan, *steps = self.questions(f"heal --apply --keep {master.address} --step")
         self.assertIn("REPLICAOF NO ONE", plan)
         self.check_commands(plan)
-        self.check_commands("".join(steps))
+        self.assertEqual(steps, [], "the promotion and its CONFIG REWRITE run together, and are the whole plan")
 
     def test_drill(self) -> None:
         self.on_hosts()
