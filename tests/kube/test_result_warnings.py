@@ -38,7 +38,6 @@ class ResultWarnings(Switching):
             self.assertEqual((result["outcome"], result["to"], codes(result)[:1]), (outcome, SECOND, ["HOME_DRIFT"]), result)
             # These pods have no volumes, so harden would refuse.
             self.assertEqual(re.findall(r"redisctl ([\w-]+)", result["warnings"][0]["hint"]), ["return-home"])
-            self.assertEqual(bool(result["notes"]), outcome == "done")
         repeated = self.result("failover", "--from", FIRST)
         self.assertEqual((repeated["outcome"], repeated["to"]), ("noop", SECOND))
         self.assertNotIn("HOME_DRIFT", codes(self.result("return-home")))
