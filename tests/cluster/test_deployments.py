@@ -23,7 +23,7 @@ class TwoDeployments(Switching):
         master, replica = sorted(before, key=lambda name: before[name] != first)
         with Writer([f"{redis.service(service)['spec']['clusterIP']}:6379"], timeout=3, rate=100) as writer:
             for command, origin, target in (("failover", master, replica), ("return-home", replica, master)):
-                self.check_lossless(redis.change(command, XDG_STATE_HOME=self.state), origin, target)
+                self.check_lossless(redis.change(command, "--confirm", redis.instance, XDG_STATE_HOME=self.state), origin, target)
                 self.assertEqual((roles_in_labels(), redis.leads_to(service)), (before, [target]))
             self.assertEqual(writer.stop(f"{redis.ip(master)}:6379").lost, 0)
         self.assertEqual(redis.selectors(service), {service: {"app": "store", "role": first}})

@@ -90,14 +90,13 @@ class ProtectionPlanner {
         const bool has_line = !omits_line && redirect_start(will_follow());
         if (!options_.returns_home) set_partition();
         const bool needs_new_pod = is_copied && will_follow() && rules::has_patched_copy(*node_) != true;
+        const bool stays_isolated = !will_follow() && is_isolated();
         if (needs_new_pod && has_line && may_replace_pod())
             replace_pod();
-        else if (omits_line || needs_new_pod || may_have_own_writes)
+        else if (omits_line || needs_new_pod || may_have_own_writes || stays_isolated)
             isolate();
         else if (will_follow())
             lift_isolation(steps_, {Follows{home_, master_.name, false}});
-        else if (is_isolated())
-            isolate();
         check_permissions();
     }
 

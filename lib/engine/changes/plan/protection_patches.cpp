@@ -22,6 +22,7 @@ std::vector<MergePatch> merge_patches_of(const SetIsolation& isolation) {
     of_pod["metadata"]["labels"][model::admission_label] = text_or_null(isolation.isolates ? "true" : "");
     of_service["spec"]["selector"] = of_pod["metadata"]["labels"];
     std::vector<MergePatch> patches;
+    patches.reserve(isolation.pods.size() + isolation.services.size());
     for (const std::string& pod : isolation.pods)
         patches.push_back({"", "v1", "pods", isolation.ns, pod, of_pod.dump(), ""});
     for (const std::string& service : isolation.services)
