@@ -326,8 +326,10 @@ void add_restart_protection(const InstanceState& state, const ProtectionOptions&
     const bool has_initial_master = state.traits().home != model::Home::none && state.sentinels.empty();
     if (has_initial_master && state.kubernetes) return ProtectionPlanner(state, options, plan, *master).plan();
     const std::vector<std::string> changed = nodes_with_new_role(state, plan);
-    if (!changed.empty() && !restores_roles(state) && !options.is_by_guard)
-        add_restart_check(state, unsaved_role_risk(state, changed), plan);
+    if (changed.empty() || restores_roles(state) || options.is_by_guard) return;
+    // A repair lists only the checks that do not pass.
+    if (const auto risk = unsaved_role_risk(state, changed); risk || plan.is_switch())
+        add_restart_check(state, risk, plan);
 }
 
 std::optional<Plan> plan_held_back_update(const InstanceState& state, const std::string& command,
