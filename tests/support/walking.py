@@ -11,7 +11,8 @@ from program import REDISCTL
 from servers import eventually
 
 # A command to paste stands after what it is for ("hint:", "Next:"), or alone in its line.
-COMMAND = re.compile(r"^\s*(?:[a-z -]+: +)?(?:to (?:protect the failover|keep this master|return to the initial)[^:]*: )?(redisctl .+?)\s*$", re.MULTILINE | re.IGNORECASE)
+DRIFT_REMEDY = r"to (?:protect the failover|keep this master|return to the initial)[^:]*: "
+COMMAND = re.compile(rf"^\s*(?:[a-z -]+: +)?(?:{DRIFT_REMEDY})?(redisctl .+?)\s*$", re.MULTILINE | re.IGNORECASE)
 YES = re.compile(r"\[y/N\] $")
 NAME = re.compile(r"To confirm, type the name of the instance \((.+)\): $")
 MOST_PASTED = 3
