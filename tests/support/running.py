@@ -16,7 +16,8 @@ HARD_TIMEOUT = 60
 
 def run_warnings(result: dict) -> list:
     """The warnings that arose while the steps ran. The others were in the plan, and some depend on the machine's load."""
-    return [warning for warning in result["warnings"] if warning["code"] not in ("CHECK_WARNING", "OVERRIDDEN", "HOME_DRIFT", "RESTART_LOSES_WRITES", "DATA_LOSS")]
+    planned = "CHECK_WARNING", "OVERRIDDEN", "HOME_DRIFT", "RESTART_LOSES_WRITES", "DATA_LOSS"
+    return [warning for warning in result["warnings"] if warning["code"] not in planned]
 
 
 class Change(NamedTuple):
