@@ -5,6 +5,7 @@
 #include "promotion/restart_protection.h"
 #include "promotion/switch_input.h"
 #include "rules/initial_master.h"
+#include "runner/home_drift.h"
 #include "tests/support/world.h"
 
 #include <doctest/doctest.h>
@@ -93,6 +94,16 @@ TEST_CASE("A planned failover on sb-helm-charts redirects the old master, and re
                                        "replace-initial-master", "await-initial-master"});
     CHECK(redirect_line_of(plan).starts_with("replicaof " + state.node("redis-1")->dns_name + " 6379\n"));
     CHECK(plan.checks.at(0).is_ok());
+}
+
+TEST_CASE("A failover that ends before the replacement does not count as protected") {
+    World world = stock_sb_chart();
+    const Plan plan = protected_switch(observed_for_change(world), "redis-0", "redis-1", Mode::planned);
+    Report report;
+    for (const Step& step : plan.steps) report.steps.push_back({step.id, step.node, StepStatus::done, {}, {}});
+    CHECK(has_protected_master(plan, report));
+    report.steps.resize(replacement_index(plan));
+    CHECK_FALSE(has_protected_master(plan, report));
 }
 
 TEST_CASE("An old master that must not be replaced is isolated") {

@@ -43,8 +43,9 @@ std::string record_home_drift(Context& context, const InstanceState& state, cons
 bool has_protected_master(const Plan& plan, const Report& report) {
     const auto is_unfinished = [&](const Step& step) {
         const auto ran = std::ranges::find(report.steps, step.id, &StepReport::id);
-        const bool has_failed = ran != report.steps.end() && ran->status == StepStatus::failed;
-        return has_failed && is_protection_step(step) && is_changing(step.action);
+        // A dry run has no steps. An incomplete run never reaches the replacement of a pod.
+        const bool is_missing = ran == report.steps.end() ? !report.steps.empty() : ran->status == StepStatus::failed;
+        return is_missing && is_protection_step(step) && is_changing(step.action);
     };
     const Check* check = restart_check_of(plan);
     return check != nullptr && check->is_ok() && std::ranges::none_of(plan.steps, is_unfinished);
