@@ -68,8 +68,7 @@ class ProtectionPlanner {
         plan_.steps.append_range(steps_.steps);
         Step& lift = lift_partition(plan_);
         lift.why = fmt::format("Lift the partition, so that Kubernetes updates {} while it is a replica.", home_);
-        lift.before = {RoleIs{master_.name, "master"}, Follows{home_, master_.name},
-                       ScriptsHave{start_->file.config_map, {start_->file.name}, redirect_to(true)}};
+        lift.before = safe_to_restart();
         add_replacement_wait(plan_, *node_, master_.name);
     }
 
@@ -180,18 +179,24 @@ class ProtectionPlanner {
                         SetPartition{state_.ns, set_->meta.name, false});
     }
 
+    // The initial master is an up-to-date replica, and its next pod starts as one.
+    std::vector<Condition> safe_to_restart() const {
+        return {RoleIs{master_.name, "master"}, Follows{home_, master_.name},
+                ScriptsHave{start_->file.config_map, {start_->file.name}, redirect_to(true)}};
+    }
+
     bool may_replace_pod() const {
         return options_.may_replace_pod && denied("delete", "pods", home_).empty() &&
                is_harmless_to_replace(state_, *node_, master_);
     }
 
     void replace_pod() {
-        Step& step = add_step(last_, "replace-initial-master",
-                              fmt::format("Replace pod {}, to load that line; one replica is away meanwhile.", home_),
-                              home_, ReplacePod{home_, node_->uid});
+        Step& step = add_step(
+            last_, "replace-initial-master",
+            fmt::format("Replace pod {}, to load the patched redis.conf; one replica is away meanwhile.", home_), home_,
+            ReplacePod{home_, node_->uid});
         step.already = {PodGone{home_, node_->uid}};
-        step.before = {RoleIs{master_.name, "master"}, Follows{home_, master_.name},
-                       ScriptsHave{start_->file.config_map, {start_->file.name}, redirect_to(true)}};
+        step.before = safe_to_restart();
         make_best_effort(add_replacement_wait(last_, *node_, master_.name));
         lift_isolation(last_);
     }
