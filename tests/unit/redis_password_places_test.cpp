@@ -59,6 +59,9 @@ TEST_CASE("backups, logs and harden agree on each keyword, quoting and separator
                                                          {"--primaryauth", "${PW:-Zq8vN2}"},
                                                          {"--tls-key-file-pass", "${A:-${B:-Zq8vN2}}"},
                                                          {"--redis.password", "Zq8vN2"},
+                                                         {"--tls-alt-key-file-pass", "Zq8vN2"},
+                                                         {"config", "set", "ldap.search_bind_passwd", "Zq8vN2"},
+                                                         {"sentinel", "set", "redis-auth", "auth-pass", "Zq8vN2"},
                                                          {"--user", "x", "on", ">Zq8vN2", "+@all"},
                                                          {"--user", "x", "on", "<Zq8vN2"},
                                                          {"--sentinel", "auth-pass", "main", "Zq8vN2"},
@@ -86,8 +89,10 @@ TEST_CASE("backups, logs and harden agree on each keyword, quoting and separator
 }
 
 TEST_CASE("a directive is found in a file, a comment and a string") {
-    for (const std::string line : {"requirepass Zq8vN2", "MASTERAUTH Zq8vN2", "sentinel auth-pass main Zq8vN2",
-                                   "user y on >Zq8vN2 +@all", "user y &* +config|get <Zq8vN2"})
+    for (const std::string line :
+         {"requirepass Zq8vN2", "MASTERAUTH Zq8vN2", "sentinel auth-pass main Zq8vN2", "tls-alt-key-file-pass Zq8vN2",
+          "search-oss-global-password Zq8vN2", "ldap.search_bind_passwd Zq8vN2", "user y on >Zq8vN2 +@all",
+          "user y &* +config|get <Zq8vN2"})
         for (const std::string& text :
              {line, "  " + line + "\r", "# " + line, "#" + line, "echo \"" + line + "\" >x.conf",
               "+ echo '" + line + "'", "printf \"port 1\\n" + line + "\\n\""})
@@ -116,6 +121,12 @@ TEST_CASE("messages, scripts and the stock comments stay in backups and logs") {
           "grep \"requirepass \" f | cut -d \" \" -f2",
           "redis-cli config get requirepass",
           "redis-cli -h auth ping",
+          "kubectl get secret \\\n  redis-password -o json",
+          "secret \"redis-auth\" not found",
+          "self.password = read()",
+          "sentinel set redis-auth quorum 2",
+          "1:X 31 Jan 2026 10:00:00.000 # +set master redis-auth 10.0.0.1 6379 quorum 2",
+          "tls-auth-clients optional",
           "redis-cli AUTH $(cat file)",
           "PWD=work OLDPWD=home",
           "x=${REDIS_PASSWORD:-}",

@@ -35,6 +35,36 @@ TEST_CASE("passwords in commands are hidden, whatever the case, and nothing else
     CHECK(without_secrets({}) == Request{});
 }
 
+TEST_CASE("a secret setting is recognized by the form of its name") {
+    for (const std::string name :
+         {"requirepass", "masterauth", "PrimaryAuth", "tls-key-file-pass", "tls-client-key-file-pass",
+          "tls-alt-key-file-pass", "auth-pass", "sentinel-pass", "search-oss-global-password",
+          "timeseries.OSS_GLOBAL_PASSWORD", "ldap.search_bind_passwd", "later-key-passphrase", "later-api-token"}) {
+        CAPTURE(name);
+        CHECK(is_secret_parameter(name));
+    }
+    for (const std::string name :
+         {"masteruser", "auth-user", "sentinel-user", "tls-auth-clients", "tls-auth-clients-user", "tls-alt-key-file",
+          "tracking-table-max-keys", "hash-seed", "ldap.auth_mode", "ldap.auth_enabled", "ldap.tls_key_path"}) {
+        CAPTURE(name);
+        CHECK(!is_secret_parameter(name));
+    }
+}
+
+TEST_CASE("a word that only looks like a secret setting does not uncover the password after it") {
+    CHECK(without_secrets({"SENTINEL", "SET", "redis-auth", "auth-pass", "secret"}) ==
+          Request{"SENTINEL", "SET", "redis-auth", "auth-pass", "(hidden)"});
+    CHECK(without_secrets({"CONFIG", "SET", "masteruser", "app-auth", "masterauth", "secret"}).back() == "(hidden)");
+    CHECK(without_secrets({"CONFIG", "SET"}) == Request{"CONFIG", "SET"});
+}
+
+TEST_CASE("the passwords of modules and of slot migrations are hidden") {
+    CHECK(without_secrets({"MODULE", "LOADEX", "ldap.so", "CONFIG", "ldap.search_bind_passwd", "secret"}) ==
+          Request{"MODULE", "LOADEX", "ldap.so", "CONFIG", "ldap.search_bind_passwd", "(hidden)"});
+    CHECK(without_secrets({"CLUSTER", "MIGRATESLOTS", "NODE", "a", "AUTH", "user", "secret"}) ==
+          Request{"CLUSTER", "MIGRATESLOTS", "NODE", "a", "AUTH", "(hidden)", "(hidden)"});
+}
+
 TEST_CASE("commands that change roles, have no end, block or destroy are known by name") {
     CHECK(danger_of({"ReplicaOf", "no", "one"}) == Danger::changes_roles);
     CHECK(danger_of({"CLUSTER", "INFO"}) == Danger::none);

@@ -27,7 +27,6 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <span>
 #include <utility>
 #include <vector>
 
@@ -44,7 +43,7 @@ constexpr Millis read_in{15'000};
 PasswordsInUse passwords_in_use(Context& context, const InstanceState& state) {
     std::vector<fleet::Call> calls;
     for (const ProcessState* node : state.processes())
-        calls.push_back({node, {{"ACL", "LIST"}, {"CONFIG", "GET", "*pass"}, {"CONFIG", "GET", "*auth"}}});
+        calls.push_back({node, {{"ACL", "LIST"}, {"CONFIG", "GET", "*"}}});
     const std::vector<fleet::Outcome> outcomes = context.ask(calls);
     PasswordsInUse in_use{.complete = !state.nodes.empty()};
     for (size_t i = 0; i < calls.size(); i++) {
@@ -59,10 +58,9 @@ PasswordsInUse passwords_in_use(Context& context, const InstanceState& state) {
         for (const redis::Value& user : replies->front().elements)
             for (const std::string_view rule : split(user.text, ' '))
                 if (rule.starts_with('#')) in_use.hashes.emplace(rule.substr(1));
-        for (const redis::Value& pairs : std::span(*replies).subspan(1))
-            for (size_t k = 0; k + 1 < pairs.elements.size(); k += 2)
-                if (redis::is_secret_parameter(pairs.elements[k].text))
-                    in_use.values.emplace_back(pairs.elements[k + 1].text);
+        const std::vector<redis::Value>& settings = replies->back().elements;
+        for (size_t k = 0; k + 1 < settings.size(); k += 2)
+            if (redis::is_secret_parameter(settings[k].text)) in_use.values.emplace_back(settings[k + 1].text);
     }
     return in_use;
 }

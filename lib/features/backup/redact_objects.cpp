@@ -105,7 +105,7 @@ class Redactor {
         for (const auto& [key, encoded] : kube::texts_by_name_at(secret, "data")) {
             keys.push_back(key);
             const std::string value(trim(base64_decode(encoded).value_or("")));
-            if (is_secret_name(key) || is_in_use(value)) in_use_.values.emplace_back(value);
+            if (redis::is_secret_parameter(key) || is_in_use(value)) in_use_.values.emplace_back(value);
         }
         secret.erase("data");
         if (!keys.empty())
@@ -117,7 +117,7 @@ class Redactor {
         if (name == "name" || name == "image" || name == "namespace" || name == "key") names_.insert(value);
         substituted_.merge(substituted_words(value));
         Text text{&object, &value, {}};
-        if (is_secret_name(name)) text.places.push_back({0, value.size(), PasswordPlace::Kind::certain});
+        if (redis::is_secret_parameter(name)) text.places.push_back({0, value.size(), PasswordPlace::Kind::certain});
         for (PasswordPlace place : password_places(before + value)) {
             if (place.begin < before.size()) continue;
             place.begin -= before.size();

@@ -46,11 +46,10 @@ constexpr std::array<std::string_view, 16> events{
 std::optional<size_t> password_of_setting(std::string_view line) {
     // "+set master NAME HOST PORT OPTION VALUE"
     if (const size_t event = line.find("+set "); event != std::string_view::npos) {
-        size_t end = event;
-        for (const std::string_view word : split(line.substr(event), ' ')) {
-            end += word.size() + 1;
-            if (is_secret_parameter(word) && end <= line.size()) return end;
-        }
+        constexpr size_t option = 5;
+        const std::vector<std::string_view> words = split(line.substr(event), ' ');
+        if (words.size() > option + 1 && is_secret_parameter(words[option]))
+            return static_cast<size_t>(words[option + 1].data() - line.data());
     }
     // The line of the configuration, or the ACL rule, that a server has rejected.
     for (const std::string_view mark : {">>> '", "user declaration '", "ACL rule '"}) {

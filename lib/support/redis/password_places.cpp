@@ -42,6 +42,12 @@ bool is_stock_example(std::string_view word) {
                          {"foobared", "secret", "somepassword", "ffa9203c493aa99", "MySUPER--secret-0123passw0rd"});
 }
 
+// The servers' own secret settings. Scripts pass them on in many ways, and rarely use such a word for anything else.
+bool is_server_directive(std::string_view name) {
+    const bool is_one_word = is_spelled_as(name, {"requirepass", "masterauth", "primaryauth"});
+    return (is_one_word || name.ends_with("-pass")) && redis::is_secret_parameter(name);
+}
+
 class PasswordScanner {
   public:
     explicit PasswordScanner(std::string_view text) : text_(text), reader_(text) {}
@@ -67,7 +73,8 @@ class PasswordScanner {
     struct Command {
         Token previous = {};
         bool is_cli = false, is_check = false, is_hello = false;
-        bool sets_parameters = false;   // CONFIG SET, SENTINEL SET
+        bool sets_parameters = false;  // CONFIG SET, SENTINEL SET
+        bool is_config_set = false;
         size_t acl_end = 0;             // ACL rules go up to here
         bool is_acl_line = false;       // of a file, so no character is special
         bool quotes_passwords = false;  // so a bare > is a redirection
@@ -131,6 +138,7 @@ class PasswordScanner {
         if (name == "hello") command_.is_hello = true;
         if (previous == "tcp-check" && name.starts_with("send")) command_.is_check = true;
         if (name == "set" && is_spelled_as(previous, {"config", "sentinel"})) command_.sets_parameters = true;
+        if (name == "set" && previous == "config") command_.is_config_set = true;
         if (name == "setuser" || (name == "--user" && !command_.is_cli)) command_.acl_end = text_.size();
         if (name == "user" && token.start != Start::nothing && token.begin >= command_.acl_end) enter_acl_line(token);
         if (name == "echo") start_ = Start::text;
@@ -195,10 +203,11 @@ class PasswordScanner {
     void scan_variable(const Token& token) {
         const std::string_view name = std::string_view(token.name).substr(0, token.name.find(':'));
         if (reader_.has(token.begin - 2, "${")) {
-            if (!is_comment_ && is_secret_name(name)) add_default(token.begin, PlaceKind::certain);
+            if (!is_comment_ && redis::is_secret_parameter(name)) add_default(token.begin, PlaceKind::certain);
             return;
         }
-        if (reader_.at(token.end) != '=' || token.begin < assignment_end_ || !is_secret_name(token.name)) return;
+        if (reader_.at(token.end) != '=' || token.begin < assignment_end_ || !redis::is_secret_parameter(token.name))
+            return;
         const Argument value = reader_.argument_at(token.end + 1, shell_word_ends);
         if (value.after == value.end) assignment_end_ = value.end;
         add_value(value, PlaceKind::certain);
@@ -264,17 +273,28 @@ class PasswordScanner {
         const bool is_yaml_key = name.ends_with(':') && token.start == Start::line;
         const std::string_view bare = std::string_view(name).substr(is_option ? 2 : 0);
         if (is_json_key || is_yaml_key) {
-            if (is_secret_name(bare.substr(0, bare.find(':'))))
+            if (redis::is_secret_parameter(bare.substr(0, bare.find(':'))))
                 add_value(reader_.next(token.after), PlaceKind::certain);
-        } else if (redis::is_secret_parameter(bare)) {
+        } else if (is_server_directive(bare)) {
             scan_parameter(token, is_option);
         } else if (name == "auth") {
             scan_auth(token);
         } else if (name == "-a") {
             add_value(reader_.next(token.after), command_.is_cli ? PlaceKind::certain : PlaceKind::possible);
-        } else if (is_option && is_secret_name(name)) {
+        } else if (is_option && redis::is_secret_parameter(name)) {
             add_value(reader_.next(token.after), PlaceKind::certain);
+        } else if (name.find_first_of("-.") != std::string::npos && redis::is_secret_parameter(name)) {
+            scan_module_setting(token);
         }
+    }
+
+    // Secrets and their keys have such names too, as in: kubectl get secret redis-password -o json
+    void scan_module_setting(const Token& token) {
+        const bool is_file_line = token.start == Start::line;
+        const Argument value = reader_.next(token.after, is_file_line ? config_word_ends : shell_word_ends);
+        if (command_.is_config_set) return add_value(value, PlaceKind::certain);
+        const bool is_directive = reader_.at(token.after) != ',' && is_whole_directive(token, value);
+        add_directive(value, is_directive ? PlaceKind::certain : PlaceKind::possible);
     }
 
     void scan_parameter(const Token& token, bool is_option) {
@@ -282,7 +302,8 @@ class PasswordScanner {
         const std::string_view ends = is_file_line ? config_word_ends : shell_word_ends;
         Argument value = reader_.next(token.after, ends);
         // The master's name stands between auth-pass and the password, except in SENTINEL SET.
-        if (token.name.ends_with("auth-pass") && !command_.sets_parameters) value = reader_.next(value.after, ends);
+        if (is_spelled_as(token.name, {"auth-pass", "--auth-pass"}) && !command_.sets_parameters)
+            value = reader_.next(value.after, ends);
         const PlaceKind kind = token.name.ends_with("-pass") ? PlaceKind::certain : PlaceKind::directive;
         const bool is_sentinel_option = command_.previous.name == "--sentinel";
         if (is_file_line || is_option || is_sentinel_option || command_.sets_parameters) return add_value(value, kind);
@@ -364,23 +385,6 @@ std::optional<size_t> first_password(std::string_view text) {
         first = std::min(first.value_or(place.begin), place.begin);
     }
     return first;
-}
-
-bool is_secret_name(std::string_view name) {
-    std::string word = lower(name);
-    std::ranges::replace_if(
-        word, [](char c) { return c == '-' || c == '.'; }, '_');
-    if (word.find_first_of("$/{") != std::string::npos || word.find("allow_empty") != std::string::npos) return false;
-    if (ends_with_any(word, {"password", "passwd", "_pass", "_pwd", "_pw", "requirepass", "auth", "token", "_secret",
-                             "secret_key", "access_key", "api_key"}))
-        return word.find("existing") == std::string::npos;
-    if (ends_with_any(word, {"file", "path", "dir", "name", "key", "env", "var", "length", "_sh", "_conf"}))
-        return false;
-    // Settings about passwords.
-    if (ends_with_any(word, {"policy", "encoder", "encoding", "algorithm", "format", "method", "mode", "type",
-                             "enabled", "required", "ttl", "timeout", "expiry", "rotation", "_age", "days"}))
-        return false;
-    return word == "pass" || word == "secret" || word.find("password_") != std::string::npos;
 }
 
 bool is_literal(std::string_view value) {

@@ -36,10 +36,6 @@ bool continues_on_next_line(std::string_view line);
 // Where the first literal password begins, for a caller that cannot ask the servers about doubtful places.
 std::optional<size_t> first_password(std::string_view text);
 
-// A variable, option or field such as REDIS_PASSWORD, REDISCLI_AUTH or --redis.password. Not one that says where the
-// secret is (…_FILE, …Name) or whether there is one (ALLOW_EMPTY_PASSWORD).
-bool is_secret_name(std::string_view name);
-
 // False for what is filled in later ($VARIABLE, %s, {{ value }}), and for switches, options and paths.
 bool is_literal(std::string_view value);
 
