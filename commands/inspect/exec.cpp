@@ -10,6 +10,7 @@
 #include "commands/inspect/reply_text.h"
 #include "observe/observe.h"
 #include "redis/command_facts.h"
+#include "redis/command_keys.h"
 #include "redis/reply_error.h"
 #include "redis/sensitive.h"
 #include "report/node_rows.h"
@@ -123,6 +124,24 @@ redis::Value without_secrets(redis::Value reply, const redis::Request& command) 
     return reply;
 }
 
+bool reads_slow_log(const redis::Request& command) {
+    const std::string name = lower(command[0]);
+    return (name == "slowlog" || name == "commandlog") && command.size() > 1 && lower(command[1]) == "get";
+}
+
+// An entry has its ID, time, duration and arguments first.
+redis::Value without_logged_values(redis::Value reply) {
+    for (redis::Value& entry : reply.elements) {
+        if (entry.elements.size() < 4) continue;
+        std::vector<redis::Value>& arguments = entry.elements[3].elements;
+        redis::Request logged;
+        for (const redis::Value& argument : arguments) logged.push_back(argument.text);
+        const redis::Request shown = redis::slow_command_without_values(logged);
+        for (size_t i = 0; i < arguments.size(); i++) arguments[i].text = shown[i];
+    }
+    return reply;
+}
+
 // Unlike a command that redisctl has chosen, this one may be misspelled.
 Error error_of_typed_command(const redis::Value& reply, const std::string& name) {
     Error error = redis::reply_error(reply, name);
@@ -137,6 +156,7 @@ Result<redis::Value> reply_of(const fleet::Outcome& outcome, const redis::Reques
     TRY(outcome.replies);
     for (const redis::Value& reply : *outcome.replies)
         if (reply.is_error()) return fail(error_of_typed_command(reply, command.front()));
+    if (reads_slow_log(command)) return without_logged_values(outcome.replies->back());
     return without_secrets(outcome.replies->back(), command);
 }
 
@@ -189,6 +209,9 @@ Result<ExitCode> run(Context& context, ExecOptions options) {
     for (Json& item : items)
         if (!item.is_null()) document.add_item(std::move(item));
     document.set_text(std::move(text));
+    if (reads_slow_log(options.command))
+        context.messages().note("values are shown as their sizes",
+                                "to show them: " + Hint("slowlog", "--values") + "; or at the prompt: " + Hint("cli"));
     return print_shown(context, document, answered);
 }
 

@@ -3,6 +3,7 @@
 #include "commands/command.h"
 #include "commands/flags.h"
 #include "observe/ask_each.h"
+#include "redis/command_keys.h"
 #include "redis/statistics.h"
 #include "report/node_rows.h"
 
@@ -22,17 +23,21 @@ constexpr size_t kShownArguments = 120;  // columns
 struct SlowlogOptions {
     std::vector<std::string> nodes;
     int64_t limit = 20;
-    bool by_command = false;
+    bool by_command = false, values = false;
 };
 
 struct Slow : redis::SlowCommand {
     std::string node;
 };
 
-Result<std::vector<Slow>> read(const redis::Value& reply, const std::string& node) {
+Result<std::vector<Slow>> read(const redis::Value& reply, const std::string& node, bool shows_values) {
     TRY_ASSIGN(std::vector<redis::SlowCommand> entries, redis::read_slow_log(reply));
     std::vector<Slow> all;
-    for (redis::SlowCommand& entry : entries) all.push_back({std::move(entry), node});
+    for (redis::SlowCommand& entry : entries) {
+        entry.command =
+            shows_values ? redis::without_any_secret(entry.command) : redis::slow_command_without_values(entry.command);
+        all.push_back({std::move(entry), node});
+    }
     return all;
 }
 
@@ -53,7 +58,9 @@ void slow_command_fields(Fields& out, const Slow& slow) {
     out.extra_column({"NODE"}, slow.node);
     out.add("micros", slow.micros, "execution time of the command").column("TOOK", took(slow.micros));
     out.extra_column({"CLIENT"}, slow.client_name.empty() ? slow.client : slow.client_name).if_room();
-    out.custom("command", bytes_json(slow.command), is::array(is::bytes("passwords are shown as \"(hidden)\"")))
+    out.custom("command", bytes_json(slow.command),
+               is::array(is::bytes("without --values, a value is shown as its size, such as \"(12 bytes)\"; passwords "
+                                   "are shown as \"(hidden)\"")))
         .column("COMMAND", words_of(slow));
     out.text_or_null("client", slow.client);
     out.text_or_null("clientName", slow.client_name);
@@ -96,7 +103,7 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
     output::Document document("SlowLog", context.kube_context());
     std::map<const fleet::Instance*, std::vector<Slow>> slow;
     const auto fill = [&](const observe::AskedNode& node, Fields& row) -> std::optional<Error> {
-        auto entries = node.replies ? read(node.replies->front(), node.label)
+        auto entries = node.replies ? read(node.replies->front(), node.label, options.values)
                                     : Result<std::vector<Slow>>(fail(node.replies.error()));
         slow_log_fields(row, entries);
         if (!entries) return entries.error();
@@ -119,9 +126,11 @@ Result<ExitCode> run(Context& context, const SlowlogOptions& options) {
 
 void bind_slowlog(Spec& spec) {
     auto options = std::make_shared<SlowlogOptions>();
-    spec.options = {{"--limit", "N", "Show the last N entries per node (default: 20, 0 for all)",
-                     AtLeast{0, &options->limit}},
-                    {"--by-command", "", "Group the entries by command", &options->by_command}};
+    spec.options = {
+        {"--limit", "N", "Show the last N entries per node (default: 20, 0 for all)", AtLeast{0, &options->limit}},
+        {"--by-command", "", "Group the entries by command", &options->by_command},
+        {"--values", "", "Show all arguments except passwords (default: the command and its first key)",
+         &options->values}};
     spec.positionals = {nodes_to_show(options->nodes)};
     spec.examples = {"redisctl slowlog", "redisctl slowlog --by-command --limit 128",
                      "redisctl slowlog redis-0 --json"};

@@ -181,12 +181,29 @@ class Inspecting(Asking):
         with MASTER.client() as client:
             client.command("CONFIG", "SET", "masterauth", PASSWORD)
             client.command("ACL", "SETUSER", "guest", f">{PASSWORD}")
-        master, _ = self.nodes("slowlog", "SlowLog", "--limit", "0")
+        master, _ = self.nodes("slowlog", "SlowLog", "--limit", "0", "--values")
         commands = [entry["command"] for entry in master["entries"]]
-        self.assertIn(["CONFIG", "SET", "masterauth"], [command[:3] for command in commands])
+        self.assertIn(["CONFIG", "SET", "(hidden)", "(hidden)"], commands)
         self.assertNotIn(PASSWORD, str(commands))
         self.assertRegex(self.ask("slowlog", *HOSTS, "--by-command", "--limit", "500", **WAY).out, r"set +\d+ +\d+\.\dms")
         self.assertRegex(self.ask("slowlog", *HOSTS, **WAY).out, r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ +127\.0\.0\.1:\d+ +\d+\.\dms")
+
+    def test_the_slow_log_shows_values_only_on_request(self):
+        with MASTER.client() as client:
+            client.command("SET", "user:1", "card-4711" + "x" * 991, "NX")
+            client.command("EVAL", "return 1", "0", "card-4712")
+        master, _ = self.nodes("slowlog", "SlowLog", "--limit", "100")
+        commands = [entry["command"] for entry in master["entries"]]
+        self.assertIn(["SET", "user:1", "(1000 bytes)", "(2 bytes)"], commands)
+        self.assertIn(["EVAL", "(8 bytes)", "(1 byte)", "(9 bytes)"], commands)
+        raw = ["cli", *HOSTS, "--", "SLOWLOG", "GET", "500"]
+        for words in ["slowlog", *HOSTS, "--limit", "0"], raw:
+            out = self.ask(*words, **WAY).out
+            self.assertIn("(1000 bytes)", out)
+            self.assertNotIn("card-", out)
+        self.assertIn("redisctl slowlog --values", self.ask(*raw, **WAY).err)
+        shown = self.ask("slowlog", *HOSTS, "--limit", "0", "--values", **WAY).out
+        self.assertIn("EVAL return 1 0 card-4712", shown)
 
     def test_config_get_hides_passwords(self):
         master, _ = self.nodes("config get", "Config")

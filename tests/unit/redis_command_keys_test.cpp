@@ -32,9 +32,8 @@ TEST_CASE("Of a password not even its length is left") {
     CHECK(without_values({"AUTH", "hunter2"}) == Request{"AUTH", "(hidden)"});
     CHECK(without_values({"HELLO", "3", "AUTH", "jane", "hunter2"}) ==
           Request{"HELLO", "(hidden)", "(hidden)", "(hidden)", "(hidden)"});
-    for (const Request& command :
-         {Request{"config", "SET", "new-secret", "hunter2"}, Request{"ACL", "setuser", "a", "b"},
-          Request{"sentinel", "config", "set", "b"}}) {
+    for (const Request& command : {Request{"config", "SET", "new-secret", "hunter2"},
+                                   Request{"ACL", "setuser", "a", "b"}, Request{"sentinel", "config", "set", "b"}}) {
         CHECK(without_any_secret(command) == Request{command[0], command[1], "(hidden)", "(hidden)"});
         CHECK(without_values(command)[3] == "(hidden)");
     }
@@ -43,4 +42,13 @@ TEST_CASE("Of a password not even its length is left") {
     CHECK(without_any_secret(migrate)[3] == "key");
     CHECK(without_any_secret({"SET", "user:1", "value"}) == Request{"SET", "user:1", "value"});
     CHECK(without_any_secret({}).empty());
+}
+
+TEST_CASE("An entry of the slow log shows the sizes from before the server shortened it") {
+    CHECK(slow_command_without_values({"RPUSH", "list", "abc... (997 more bytes)", "a", "... (70 more arguments)"}) ==
+          Request{"RPUSH", "list", "(1000 bytes)", "(1 byte)", "... (70 more arguments)"});
+    CHECK(slow_command_without_values({"ACL", "GETUSER", "(redacted)"}).back() == "(hidden)");
+    CHECK(slow_command_without_values({"AUTH", "abc... (997 more bytes)"}).back() == "(hidden)");
+    CHECK(slow_command_without_values({"SET", "key", "hunter2... (7 more arguments)"}).back() == "(29 bytes)");
+    CHECK(slow_command_without_values({"SET", "key", "... (hunter2 more arguments)"}).back() == "(28 bytes)");
 }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -56,6 +57,30 @@ Shape shape_of(const Request& command) {
     return {};
 }
 
+std::string size_text(int64_t bytes) {
+    return fmt::format("({})", counted(bytes, "byte"));
+}
+
+// The slow log ends a shortened argument with "... (N more bytes)", and a shortened command with the argument
+// "... (N more arguments)" (src/slowlog.c of Redis, src/commandlog.c of Valkey).
+struct Omission {
+    size_t kept_bytes = 0;
+    int64_t count = 0;
+};
+
+std::optional<Omission> omission_in(std::string_view word, std::string_view ending) {
+    constexpr std::string_view mark = "... (";
+    constexpr size_t most_digits = 12;
+    if (!word.ends_with(ending)) return std::nullopt;
+    word.remove_suffix(ending.size());
+    const size_t at = word.rfind(mark);
+    if (at == std::string_view::npos) return std::nullopt;
+    const std::string_view digits = word.substr(at + mark.size());
+    const std::optional<int64_t> count = parse_int(digits);
+    if (!count || digits.size() > most_digits) return std::nullopt;
+    return Omission{at, *count};
+}
+
 }  // namespace
 
 std::string first_key(const Request& command) {
@@ -69,8 +94,7 @@ Request without_values(const Request& command) {
     const Shape shape = shape_of(command);
     Request shown = without_any_secret(command);
     for (size_t i = shape.name; i < shown.size(); i++)
-        if (i != shape.first_key && shown[i] != hidden)
-            shown[i] = fmt::format("({})", counted(static_cast<int64_t>(command[i].size()), "byte"));
+        if (i != shape.first_key && shown[i] != hidden) shown[i] = size_text(std::ssize(command[i]));
     return shown;
 }
 
@@ -84,6 +108,22 @@ Request without_any_secret(Request command) {
     if (sets && (name == "config" || name == "sentinel" || name == "acl")) shown = 2;
     for (size_t i = shown; i < command.size(); i++) command[i] = hidden;
     return command;
+}
+
+Request slow_command_without_values(const Request& logged) {
+    Request shown = without_values(logged);
+    for (size_t i = 0; i < shown.size(); i++) {
+        if (shown[i] == logged[i] || shown[i] == hidden) continue;
+        const std::optional<Omission> bytes = omission_in(logged[i], " more bytes)");
+        const std::optional<Omission> arguments = omission_in(logged[i], " more arguments)");
+        if (logged[i] == "(redacted)")
+            shown[i] = hidden;
+        else if (bytes)
+            shown[i] = size_text(static_cast<int64_t>(bytes->kept_bytes) + bytes->count);
+        else if (arguments && arguments->kept_bytes == 0)
+            shown[i] = logged[i];
+    }
+    return shown;
 }
 
 }  // namespace redisctl::redis

@@ -18,4 +18,7 @@ Request without_values(const Request& command);
 // secret parameters is complete.
 Request without_any_secret(Request command);
 
+// without_values() for an entry of the slow log, whose arguments the server may have shortened or redacted.
+Request slow_command_without_values(const Request& logged);
+
 }  // namespace redisctl::redis
