@@ -1,5 +1,6 @@
 #include "client_config/haproxy_generate.h"
 
+#include "client_config/haproxy_bind.h"
 #include "client_config/kubernetes_manifests.h"
 #include "client_config/upstream_from_instance.h"
 #include "commands/command.h"
@@ -115,7 +116,7 @@ void note_other_master_address(Context& context, const InstanceState& state) {
 }
 
 Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
-    TRY_ASSIGN(const clients::HaproxyWish request, request_of(options));
+    TRY_ASSIGN(clients::HaproxyWish request, request_of(options));
     TRY_ASSIGN(clients::HaproxyDeployment deployment, deployment_of(context, options));
     context.needs_own_addresses = true;
     TRY_ASSIGN(const Observation seen, observe::observe(context, {.scope = observe::Scope::one}));
@@ -125,6 +126,13 @@ Result<ExitCode> run(Context& context, const HaproxyGenerateOptions& options) {
         return fail(ErrorCode::not_found, fmt::format("{} has no Redis node", state.full_name()),
                     "only Sentinels were found", Hint("pods"));
 
+    // The Service of the manifests reaches HAProxy at its pod's address.
+    if (options.bind.empty() && !options.manifests) {
+        TRY_ASSIGN(request.bind, clients::default_bind_address(context, state, upstream));
+        if (net::is_loopback(request.bind))
+            context.messages().note("HAProxy will listen only on loopback, where the servers are",
+                                    "for clients on other machines: " + Hint::again("--bind", "ADDRESS"));
+    }
     note_other_master_address(context, state);
 
     output::Document document("HaproxyConfig", context.kube_context());
@@ -151,7 +159,10 @@ void bind_haproxy_generate(Spec& spec) {
         {"--write-port", "PORT", "Port for the master (default: 6379)", PortNumber{&options->config.write_port}},
         {"--read-port", "PORT", "Port for the connected replicas (default: 6380)",
          PortNumber{&options->config.read_port}},
-        {"--bind", "ADDRESS", "Address to listen on (default: all)", &options->bind},
+        {"--bind", "ADDRESS",
+         "Address to listen on (default: loopback if the servers are there, else all; other plain hosts without a "
+         "password need it)",
+         &options->bind},
         {"--interval", "DURATION", "Interval between health checks of each server (default: 100ms)",
          &options->config.interval},
         {"--password-variable", "NAME", "HAProxy environment variable for the password (default: REDIS_PASSWORD)",

@@ -106,6 +106,9 @@ class Pods(Looking):
         self.assertEqual(document["findings"], [])
         self.assertEqual([server["node"] for server in document["items"][0]["backends"][0]["servers"]], ["redis-0", "redis-1"])
 
+    def test_pods_are_served_on_all_addresses(self):
+        self.assertIn("    bind *:6379\n", self.generated())
+
     def test_a_pod_that_gets_another_address_is_found_again(self):
         require_haproxy()
         write, names = free_port(), self.names()
