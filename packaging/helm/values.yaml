@@ -23,10 +23,12 @@ image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The Secrets with the password and the certificates of Redis. Without names, all Secrets of the namespace are readable.
+# `redisctl guard --print-values` prints the next five lists.
+# The Secrets with the password and the certificates of Redis. Required, unless rbac.allSecrets is set.
 redisSecrets: []
 
-# With redisPods, the guard can change only the objects that these four lists name. Include the pods of a later scale-up.
+# The guard can change only the objects that these four lists name. Include the pods of a later scale-up.
+# The guard and the exporter require redisPods, unless rbac.allPods is set.
 redisPods: []
 # Every Service that selects the master's pod, except those that select all pods.
 redisServices: []
@@ -38,6 +40,11 @@ redisBudgets: []
 rbac:
   # With false, bind roles of your own: see docs/rbac.yaml.
   create: true
+  # Where redisSecrets is empty, allow reading all Secrets of the namespace.
+  allSecrets: false
+  # Where redisPods is empty, allow reading all logs of the namespace, and let the guard change all its pods, Services,
+  # ConfigMaps, Leases and budgets. This also gives access to the Secrets that those pods mount.
+  allPods: false
   # Whether the Roles get the rules for the Spotahome operator's RedisFailovers: true, false, or auto, which means
   # if the cluster has that API, and `cluster` is true.
   operator: auto

@@ -35,6 +35,7 @@ class HelmChart(charts.Switching):
 
     def deploy(self, major: int, redis: Switched, instance: str, *settings: str) -> None:
         settings += (f"instance={instance}", f"image={IMAGE}", "imagePullPolicy=Never",
+                     "rbac.allSecrets=true", "rbac.allPods=true",
                      f"podSecurityContext.runAsUser={ARBITRARY_USER}", f"podSecurityContext.fsGroup={ARBITRARY_USER}")
         self.helm(major, redis, "upgrade", "--install", RELEASE, ROOT / "packaging/helm", "--wait", "--timeout", "2m", "--set", ",".join(settings))
 

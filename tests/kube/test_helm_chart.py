@@ -18,9 +18,12 @@ EVERYTHING = ("guard.failoverAfter=30s", "guard.masterService=writes", "guard.ex
               "recorder.enabled=true", "recorder.existingClaim=files", "exporter.enabled=true", "monitoring.podMonitor=true", "monitoring.rules=true",
               "networkPolicy.enabled=true", "networkPolicy.redisPodLabels.app=redis")
 
+WHOLE_NAMESPACE = ("rbac.allSecrets=true", "rbac.allPods=true")
+LISTS = {"redisSecrets": ["redis"], "redisPods": ["redis-0"]}
 
-def template(*settings, namespace="shop", chart=ROOT / "packaging/helm", **more):
-    values = ",".join(("instance=redis", f"image=redisctl:{VERSION}", *settings))
+
+def template(*settings, namespace="shop", chart=ROOT / "packaging/helm", access=WHOLE_NAMESPACE, **more):
+    values = ",".join(("instance=redis", f"image=redisctl:{VERSION}", *access, *settings))
     command = [helm.program(3), "template", "ops", chart, "-n", namespace, "--set", values, "-f", "-"]
     return subprocess.run(command, input=json.dumps(more), capture_output=True, text=True, timeout=60)
 
@@ -176,13 +179,16 @@ class Values(unittest.TestCase):
         shutil.copytree(ROOT / "packaging/helm", parent / "charts/redisctl")
         (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0"}))
         self.assertEqual(rendered(chart=parent, redisctl={"enabled": False}), {})
-        self.assertIn(("Deployment", "ops-guard"), rendered(chart=parent, redisctl={"enabled": True, "instance": "redis", "image": "a"}))
+        values = {"enabled": True, "instance": "redis", "image": "a"} | LISTS
+        self.assertIn(("Deployment", "ops-guard"), rendered(chart=parent, redisctl=values))
         self.assertEqual(rendered(*EVERYTHING, "enabled=false"), {})
 
     def test_an_upgrade_that_reuses_released_values_lacks_the_new_defaults(self):
         chart = shutil.copytree(ROOT / "packaging/helm", Path(self.enterContext(tempfile.TemporaryDirectory())) / "chart")
         shutil.copy(ROOT / "tests/stored/chart-values-1.yaml", chart / "values.yaml")
         self.assertEqual(rendered(*EVERYTHING, chart=chart), rendered(*EVERYTHING))
+        self.assertEqual(rendered(chart=chart, access=(), **LISTS), rendered(access=(), **LISTS))
+        self.assertIn("--print-values", template(chart=chart, access=()).stderr)
 
     def test_only_a_component_with_an_s3_directory_gets_the_credentials(self):
         objects = rendered("storageSecret=s3", "serviceAccountAnnotations.role=s3", "exporter.enabled=true", "backup.enabled=true", "backup.dir=s3://a/b",
@@ -196,6 +202,46 @@ class Values(unittest.TestCase):
         self.assertEqual({verb for rule in rules if not rule.get("resourceNames") for verb in rule["verbs"]}, {"get", "list", "watch", "create"})
         self.assertEqual({name for rule in rules for name in rule.get("resourceNames", [])}, {"redis-0", "writes", "redisctl-redis", "redisctl-guard-redis"})
         self.assertIn("redisPods", template(redisServices=["redis"]).stderr)
+
+
+class Access(unittest.TestCase):
+    def assert_refused(self, done, target, settings):
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(f"redisctl guard {target} --print-values", done.stderr)
+        self.assertEqual(re.findall(r"--set (\S+)", done.stderr), [",".join(settings)])
+
+    def unlimited(self, *settings, **options):
+        """What a Role grants on every Secret or pod, beyond finding the pods."""
+        rules = [rule for each in rendered(*settings, **options).values() for rule in each.get("rules", [])]
+        granted = permissions([{"rules": [rule for rule in rules if not rule.get("resourceNames")]}])
+        return granted & {("secrets", "get"), ("pods", "patch"), ("pods", "delete"), ("pods/log", "get")}
+
+    def test_a_missing_list_fails_and_names_both_remedies(self):
+        target = "-n shop --instance redis"
+        self.assert_refused(template(access=()), target, WHOLE_NAMESPACE)
+        self.assert_refused(template(access=(), redisPods=["redis-0"]), target, ["rbac.allSecrets=true"])
+        self.assert_refused(template(access=(), redisSecrets=["redis"]), target, ["rbac.allPods=true"])
+        exporter = template("guard.enabled=false", "exporter.enabled=true", access=(), redisSecrets=["redis"])
+        self.assert_refused(exporter, target, ["rbac.allPods=true"])
+
+    def test_every_instance_needs_its_lists(self):
+        instances = [{"instance": "cache"} | LISTS, {"instance": "queue", "redisSecrets": ["queue"]}]
+        done = template("instance=", access=(), instances=instances)
+        self.assert_refused(done, "-A", ["rbac.allPods=true"])
+        self.assertIn("shop/queue", done.stderr)
+
+    def test_only_a_value_opens_the_namespace_and_a_list_overrides_it(self):
+        self.assertEqual(self.unlimited(*EVERYTHING, access=(), **LISTS), set())
+        self.assertEqual(self.unlimited(*EVERYTHING, **LISTS), set())
+        self.assertEqual(self.unlimited(access=["rbac.allSecrets=true"], redisPods=["redis-0"]), {("secrets", "get")})
+        self.assertEqual(self.unlimited(access=["rbac.allPods=true"], redisSecrets=["redis"]),
+                         {("pods", "patch"), ("pods", "delete"), ("pods/log", "get")})
+
+    def test_a_list_that_no_role_uses_is_not_required(self):
+        backup = ("guard.enabled=false", "backup.enabled=true", "backup.dir=s3://a/b")
+        self.assertEqual(self.unlimited(*backup, access=(), redisSecrets=["redis"]), set())
+        self.assert_refused(template(*backup, access=()), "-n shop --instance redis", ["rbac.allSecrets=true"])
+        self.assertIn(("Deployment", "ops-guard"), rendered("rbac.create=false", access=()))
 
 
 class Monitoring(unittest.TestCase):
@@ -246,7 +292,7 @@ class Names(unittest.TestCase):
         overrides = {"a": {}, "b": {"nameOverride": "cache"}, "c": {"fullnameOverride": "queue"}}
         parent = self.parent_with(*overrides)
         for target in {"instance": "redis"}, {"instances": [{"instance": "redis"}]}:
-            values = {"image": "a", "networkPolicy": {"enabled": True}, "monitoring": {"podMonitor": True}} | target
+            values = {"image": "a", "networkPolicy": {"enabled": True}, "monitoring": {"podMonitor": True}} | target | LISTS
             alone = rendered(chart=self.parent_with("a"), a=values)
             objects = rendered(chart=parent, **{alias: values | override for alias, override in overrides.items()})
             self.assertEqual(len(objects), 3 * len(alone))
@@ -257,7 +303,7 @@ class Names(unittest.TestCase):
                     self.assertEqual([other for other, labels in pods.items() if selector["matchLabels"].items() <= labels.items()], [name])
 
     def test_an_alias_alone_keeps_the_released_names_and_selectors(self):
-        objects = rendered(chart=self.parent_with("cache"), cache={"instance": "redis", "image": "a"})
+        objects = rendered(chart=self.parent_with("cache"), cache={"instance": "redis", "image": "a"} | LISTS)
         self.assertEqual({name for _, name in objects}, {"ops-guard", "redisctl:shop:ops"})
         self.assertEqual(objects["Deployment", "ops-guard"]["spec"]["selector"]["matchLabels"],
                          {"app.kubernetes.io/name": "redisctl", "app.kubernetes.io/instance": "ops", "app.kubernetes.io/component": "guard"})

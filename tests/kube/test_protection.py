@@ -155,6 +155,16 @@ class WithGuard(Guarded):
         values = yaml.safe_load(redisctl("guard", "--print-values", *self.target).out)
         self.assertEqual(values["redisPods"][-1], f"{NAME}-6")
 
+    def test_pods_without_stable_names_need_the_value_that_the_note_names(self):
+        self.cluster.change("pods", THIRD, lambda pod: pod["metadata"]["ownerReferences"][0].update(name="other"))
+        printed = redisctl("guard", "--print-values", *self.target, "--instance", NAME)
+        self.assertEqual(yaml.safe_load(printed.out)["redisPods"], [], printed)
+        self.assertIn("--set rbac.allPods=true", " ".join(printed.err.split()))
+        template = [helm.program(3), "template", DOCS.parent / "packaging/helm", "-f", "-", "--set", "image=a"]
+        for flags, code in ([], 1), (["--set", "rbac.allPods=true"], 0):
+            done = subprocess.run(template + flags, input=printed.out, capture_output=True, text=True)
+            self.assertEqual(done.returncode, code, done.stderr)
+
     def test_a_guarded_instance_stays_listed_while_its_type_is_not_recognized(self):
         self.guard("--failover-after", "7s")
         for pod in self.servers:

@@ -49,7 +49,8 @@ class Tenant(unittest.TestCase):
         return subprocess.run(command, env={"HOME": cache}, capture_output=True, text=True, timeout=120)
 
     def install(self, major: int, *settings: str, user: str = TENANT) -> subprocess.CompletedProcess:
-        values = ",".join(("instance=redis", "image=redisctl", "exporter.enabled=true", *settings))
+        lists = ("redisSecrets={redis}", "redisPods={redis-0}")
+        values = ",".join(("instance=redis", "image=redisctl", "exporter.enabled=true", *lists, *settings))
         return self.helm(major, "install", "ops", ROOT / "packaging/helm", "--set", values, user=user)
 
     def assert_refused(self, major: int, *settings: str, remedy: str) -> None:

@@ -99,7 +99,8 @@ class ValuesBuilder {
     void add_notes(const InstanceState& state, const GuardOptions& own, const GuardedObjects& objects) {
         if (objects.pods.empty())
             result.notes.push_back({fmt::format(
-                "The pods of {} have no stable names, so its guard may change every pod and Service of the namespace.",
+                "The pods of {} have no stable names, so its guard needs to change every pod and Service of the "
+                "namespace. To allow that, add to the helm command: --set rbac.allPods=true",
                 state.full_name())});
         const bool can_fail_over = mode_for(state) == GuardMode::repairs_roles;
         if (can_fail_over && !own.failover_after)

@@ -12,7 +12,7 @@
 namespace redisctl::guard {
 
 struct GuardedObjects {
-    std::set<std::string> secrets;  // never empty, which the chart takes for all
+    std::set<std::string> secrets;  // never empty, which the chart refuses
     // With the next three pods of each StatefulSet. Empty, like the other lists, if a pod has no stable name.
     std::vector<std::string> pods;
     std::set<std::string> services, config_maps, budgets;

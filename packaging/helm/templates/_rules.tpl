@@ -25,6 +25,32 @@
 {{- $_ := lookup (index . 0) (index . 1) (index . 2) (index . 3) }}
 {{- end }}
 
+{{/* A rule without names covers the whole namespace, so a value must ask for that. Omitting the rule instead would
+     silently disable a running guard at an upgrade. Takes (dict "root" $ "component" NAME "entry" INSTANCE). */}}
+{{- define "redisctl.requireLists" }}
+{{- $lists := list }}
+{{- $settings := list }}
+{{- if not (or .entry.redisSecrets (.root.Values.rbac).allSecrets) }}
+{{- $lists = append $lists "redisSecrets" }}
+{{- $settings = append $settings "rbac.allSecrets=true" }}
+{{- end }}
+{{- $usesPods := has .component (list "guard" "exporter") }}
+{{- if and $usesPods (not (or .entry.redisPods (.root.Values.rbac).allPods)) }}
+{{- $lists = append $lists "redisPods" }}
+{{- $settings = append $settings "rbac.allPods=true" }}
+{{- end }}
+{{- if $lists }}
+{{- $target := printf "-n %s --instance %s" .entry.namespace .entry.instance }}
+{{- if .root.Values.instances }}
+{{- $target = "-A" }}
+{{- end }}
+{{- $problem := printf "the Role of the %s for %s/%s needs %s" .component .entry.namespace .entry.instance (join " and " $lists) }}
+{{- $print := printf "To print the lists: redisctl guard %s --print-values" $target }}
+{{- $allow := printf "To grant access to all such objects of the namespace instead: --set %s" (join "," $settings) }}
+{{- fail (printf "%s.\n%s\n%s" $problem $print $allow) }}
+{{- end }}
+{{- end }}
+
 {{/* Takes (dict "root" $ "component" NAME "entry" INSTANCE), as do the guard's rules. */}}
 {{- define "redisctl.readRules" }}
 - {apiGroups: [""], resources: [pods, services], verbs: [list]}

@@ -12,6 +12,7 @@
 {{- range $name := list "guard" "backup" "recorder" "exporter" }}
 {{- if (get $.Values $name).enabled }}
 {{- $role := dict "root" $ "component" $name "entry" $entry "kind" "Role" }}
+{{- include "redisctl.requireLists" $role }}
 {{- include "redisctl.boundRole" $role }}
 {{- include "redisctl.readRules" $role }}
 {{- if eq $name "guard" }}
