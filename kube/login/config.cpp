@@ -3,6 +3,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "kube/login/kubeconfig_file.h"
+#include "kube/login/kuberc.h"
 #include "kube/login/local_file.h"
 #include "kube/login/resolve.h"
 #include "kube/names.h"
@@ -158,6 +159,13 @@ Result<ClusterConfig> no_kubeconfig(const ConfigFlags& flags, const ConfigSource
               reasons::no_kubeconfig});
 }
 
+// A plugin that kuberc forbids is an error only when it is needed: the user may also have a token.
+void complete_plugin(ExecPlugin& plugin, const ClusterEntry& cluster, const ConfigSources& sources) {
+    plugin.cluster_extension_json = cluster.exec_extension_json;
+    if (const Result<void> allowed = check_plugin_policy(plugin.command, sources); !allowed)
+        plugin.refusal = allowed.error();
+}
+
 }  // namespace
 
 Result<ClusterConfig> load_config(const ConfigFlags& flags, const ConfigSources& sources) {
@@ -201,7 +209,7 @@ Result<ClusterConfig> load_config(const ConfigFlags& flags, const ConfigSources&
         // As client-go: nothing secret is sent in the clear.
         if (out.server.starts_with("https:")) {
             TRY(resolve_user(user_name, *user, out.user));
-            if (out.user.exec) out.user.exec->cluster_extension_json = cluster->exec_extension_json;
+            if (out.user.exec) complete_plugin(*out.user.exec, *cluster, sources);
         } else {
             out.user.name = user_name;
             out.user.impersonate = user->impersonate;

@@ -23,6 +23,7 @@ struct ExecPlugin {
     std::vector<std::pair<std::string, std::string>> env;
     bool provide_cluster_info = false;
     std::string cluster_extension_json;  // extensions[client.authentication.k8s.io/exec] as JSON; empty when none
+    std::optional<Error> refusal;        // why it must not run, according to kuberc
 };
 
 struct Impersonation {

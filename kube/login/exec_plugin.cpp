@@ -90,6 +90,7 @@ Result<ExecCredential> parse_exec_credential(std::string_view text, std::string_
 
 Result<ExecCredential> run_exec_plugin(const ClusterConfig& config, Deadline deadline, int interrupt_fd) {
     const ExecPlugin& plugin = *config.user.exec;
+    if (plugin.refusal) return fail(*plugin.refusal);
     const bool interactive = ::isatty(STDIN_FILENO) != 0 && plugin.interactive_mode != "Never";
     if (plugin.interactive_mode == "Always" && !interactive)
         return fail(ErrorCode::unauthenticated,
