@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -30,11 +31,16 @@ constexpr std::array<std::pair<std::string_view, double>, 13> suffixes{{{"Ki", 0
                                                                         {"P", 1e15},
                                                                         {"E", 1e18}}};
 
-std::optional<int64_t> memory_limit_of(const json& spec) {
-    return parse_quantity(text_at(member(member(spec, "resources"), "limits"), "memory"));
+// During an in-place resize, the spec has the requested limit and the status has the one in force. Either can apply in
+// the next moment, so the smaller one counts.
+void lower_memory_limit(ContainerCondition& out, const json& spec_or_status) {
+    const json& limits = member(member(spec_or_status, "resources"), "limits");
+    const int64_t limit = parse_quantity(text_at(limits, "memory")).value_or(0);
+    if (limit > 0) out.memory_limit = std::min(limit, out.memory_limit.value_or(limit));
 }
 
 void add_status(ContainerCondition& out, const json& status) {
+    lower_memory_limit(out, status);
     out.restarts = integer_at(status, "restartCount");
     const json& ended = member(member(status, "lastState"), "terminated");
     if (!ended.is_object()) return;
@@ -66,9 +72,10 @@ Result<PodCondition> parse_pod_condition(std::string_view text) {
     for (const json& container : list_at(spec, "containers")) {
         ContainerCondition& one = out.containers.emplace_back();
         one.name = text_at(container, "name");
-        one.memory_limit = memory_limit_of(container);
+        lower_memory_limit(one, container);
         // PodLevelResources: a limit of all containers together is each one's.
-        if (!one.memory_limit) one.memory_limit = memory_limit_of(spec);
+        lower_memory_limit(one, spec);
+        lower_memory_limit(one, member(object, "status"));
         for (const json& mount : list_at(container, "volumeMounts"))
             one.mounts.emplace(text_at(mount, "mountPath"), text_at(mount, "name"));
         for (const json& status : list_at(member(object, "status"), "containerStatuses"))

@@ -44,6 +44,34 @@ TEST_CASE("a pod's condition holds what lists leave out") {
     CHECK_FALSE(parse_pod_condition(R"({"kind":"Service"})"));
 }
 
+TEST_CASE("during a resize, the memory limit is the smaller of the requested one and the one in force") {
+    const auto resources = [](const std::string& limit) {
+        return limit.empty() ? R"("resources":{})" : R"("resources":{"limits":{"memory":")" + limit + R"("}})";
+    };
+    const auto limit_in = [](const std::string& spec, const std::string& status) {
+        const auto pod = parse_pod_condition(R"({"kind":"Pod","spec":{)" + spec + R"(},"status":{)" + status + "}}");
+        return pod.value().containers.at(0).memory_limit;
+    };
+    const auto of_container = [&](const std::string& requested, const std::string& in_force) {
+        return limit_in(R"("containers":[{"name":"redis",)" + resources(requested) + "}]",
+                        R"("containerStatuses":[{"name":"metrics",)" + resources("1Mi") + R"(},{"name":"redis",)" +
+                            resources(in_force) + "}]");
+    };
+    const auto of_pod = [&](const std::string& requested, const std::string& in_force) {
+        return limit_in(R"("containers":[{"name":"redis"}],)" + resources(requested), resources(in_force));
+    };
+    const auto check = [](const auto& limit_of) {
+        CHECK(limit_of("512Mi", "32Mi") == 32 << 20);
+        CHECK(limit_of("32Mi", "512Mi") == 32 << 20);
+        CHECK(limit_of("", "32Mi") == 32 << 20);
+        CHECK(limit_of("32Mi", "") == 32 << 20);
+        CHECK(limit_of("32Mi", "0") == 32 << 20);
+        CHECK(limit_of("", "") == std::nullopt);
+    };
+    check(of_container);
+    check(of_pod);
+}
+
 namespace {
 
 std::vector<NetworkPolicy> policies(const std::string& spec) {
