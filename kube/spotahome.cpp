@@ -7,6 +7,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+#include <vector>
+
 namespace redisctl::kube {
 
 namespace {
@@ -24,6 +27,17 @@ Deployment deployment(const json& in) {
     return out;
 }
 
+// The original operator always runs Sentinels, and its CRD has no such field. The Saremox fork runs none unless
+// `enabled` is true (api/redisfailover/v1/defaults.go, since 4.0). It sets a finalizer since 4.1. Before that, only its
+// status shows it: the original writes none, and older forks are not Healthy without their Sentinels.
+bool may_lack_sentinels(const json& object) {
+    const json& enabled = member(member(member(object, "spec"), "sentinel"), "enabled");
+    if (enabled.is_boolean()) return !enabled.get<bool>();
+    const std::vector<std::string> finalizers = texts_at(member(object, "metadata"), "finalizers");
+    return std::ranges::contains(finalizers, "redisfailovers.databases.spotahome.com/finalizer") ||
+           text_at(member(object, "status"), "state") == "Healthy";
+}
+
 }  // namespace
 
 Result<FailoverSpec> parse_failover_spec(std::string_view text) {
@@ -31,7 +45,13 @@ Result<FailoverSpec> parse_failover_spec(std::string_view text) {
     const json& spec = member(object, "spec");
     const json& bootstrap = member(spec, "bootstrapNode");
     FailoverSpec out;
-    out.name = meta_of(object).name;
+    const Meta meta = meta_of(object);
+    out.name = meta.name;
+    out.has_sentinels = !may_lack_sentinels(object);
+    out.failover_timeout =
+        parse_duration(text_at(member(spec, "sentinel"), "failoverTimeout")).value_or(out.failover_timeout);
+    const auto skips = meta.annotations.find(skip_reconcile_annotation);
+    out.is_paused = skips != meta.annotations.end() && skips->second == "true";
     // 0 is what the operator takes for "not said".
     if (const int64_t count = integer_at(member(spec, "redis"), "replicas"); count > 0) out.redis = count;
     if (const int64_t count = integer_at(member(spec, "sentinel"), "replicas"); count > 0) out.sentinels = count;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/result.h"
+#include "base/time.h"
 #include "kube/objects.h"
 #include "kube/reads.h"
 
@@ -13,6 +14,8 @@ namespace redisctl::kube {
 
 // On each of its pods: the name of their RedisFailover.
 constexpr std::string_view failover_label = "redisfailovers.databases.spotahome.com/name";
+// On a RedisFailover: "true" stops all work of the Saremox fork on it.
+constexpr std::string_view skip_reconcile_annotation = "redisfailovers.databases.spotahome.com/skip-reconcile";
 
 // spec of a RedisFailover; the operator's own defaults are 3 and 3 (redis-operator api/redisfailover/v1/validate.go).
 struct FailoverSpec {
@@ -22,6 +25,10 @@ struct FailoverSpec {
     std::string bootstrap_host, bootstrap_port;
     bool bootstrap_sentinels = false;  // allowSentinels
     std::string auth_secret;           // spec.auth.secretPath; its key is always "password"
+    // False if the Saremox fork of the operator runs no Sentinels for it, and elects the master itself.
+    bool has_sentinels = true;
+    Millis failover_timeout{10'000};  // without Sentinels: how long that fork waits for a master that does not answer
+    bool is_paused = false;           // by the annotation skip-reconcile
 
     bool bootstrapping() const { return !bootstrap_host.empty(); }
 };

@@ -263,6 +263,8 @@ Result<ExitCode> run(Context& context, const HardenOptions& options) {
                observe::observe(context, {.depth = observe::Depth::measurements, .scope = observe::Scope::one}));
     const InstanceState& state = seen.state();
     if (std::optional<Error> why = harden::why_no_self_fence(state); why && options.self_fence) return fail(*why);
+    if (state.traits().operator_elects)
+        return print_self_fence_only(context, state, options, "its operator elects the master");
     if (!state.sentinels.empty() || state.traits().has_sentinels())
         return print_self_fence_only(
             context, state, options,

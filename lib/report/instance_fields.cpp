@@ -99,7 +99,8 @@ void witness_fields(Fields& out, const Witness& witness) {
 void protection_fields(Fields& out, const rules::Protection& protection) {
     out.add("permanent", protection.is_permanent,
             "whether a failover survives restarts and deployments; null if unknown, or without a replica");
-    out.one_of("automaticFailover", rules::name_of(protection.by), {"guard", "sentinel", "none", "unknown"});
+    out.one_of("automaticFailover", rules::name_of(protection.by),
+               {"guard", "sentinel", "operator", "none", "unknown"});
     out.add("failoverAfterMs", protection.after ? std::optional<int64_t>(protection.after->count()) : std::nullopt,
             "how long the master must be down");
     out.add("summary", rules::protection_sentence(protection));

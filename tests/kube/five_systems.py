@@ -107,17 +107,20 @@ class SystemCluster(Cluster):
         self.add_sentinels("redis-sentinel", {"app": "redis-sentinel"})
 
     def install_spotahome(self) -> None:
+        """Has Sentinel pods if the instance has Sentinels. Tests may change `failover`, the RedisFailover."""
         name = "redisfailover"
         labels = {"app.kubernetes.io/name": name, "app.kubernetes.io/part-of": "redis-failover", "redisfailovers.databases.spotahome.com/name": name}
         pods = self.add_stateful_set(f"rfr-{name}", 3, labels | {COMPONENT: "redis", "redisfailovers-role": "slave"})
         pods[0]["metadata"]["labels"]["redisfailovers-role"] = "master"
-        self.add_sentinels(f"rfs-{name}", labels | {COMPONENT: "sentinel"})
+        if self.instance.sentinels:
+            self.add_sentinels(f"rfs-{name}", labels | {COMPONENT: "sentinel"})
         self.add_service(f"rfrm-{name}", labels | {"redisfailovers-role": "master"})
         self.add_service(f"rfrs-{name}", labels | {"redisfailovers-role": "slave"})
         self.store("deployments", {"metadata": {"name": "redis-operator", "labels": {"app.kubernetes.io/name": "redis-operator"}},
                                    "spec": {"replicas": 1}, "status": {"replicas": 1, "readyReplicas": 1}})
         resource = {"kind": "RedisFailover", "metadata": {"name": name, "namespace": "default"},
                     "spec": {"redis": {"replicas": 3}, "sentinel": {"replicas": 3}, "auth": {"secretPath": NAME}}}
+        self.failover = resource
 
         def send_resource(request: object) -> bool:
             self.say(request, Answer(200, resource))

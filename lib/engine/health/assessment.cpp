@@ -11,6 +11,7 @@
 #include "health/trends.h"
 #include "observe/operations.h"
 #include "rules/operation_findings.h"
+#include "rules/operator.h"
 #include "rules/recent_trouble.h"
 #include "rules/remedies.h"
 #include "rules/unsaved_writes.h"
@@ -89,6 +90,7 @@ Result<Observation> assess(Context& context, Depth depth, observe::Options optio
         for (const std::string& replica : replicas_with_unsaved_writes(context, state))
             rules::report_unsaved_writes(state, replica);
         rules::add_operation_findings(state);
+        rules::leave_repairs_to_operator(state);
     }
     if (depth >= Depth::health) explain_migrations(context, seen);
     if (depth >= Depth::health)

@@ -47,7 +47,7 @@ void add_reversal(rules::Findings& out, const Check& check) {
 
 bool supports_planned_failover(const InstanceState& state) {
     const model::SystemTraits& traits = state.traits();
-    if (traits.master_outside || traits.is_cluster()) return false;
+    if (traits.master_outside || traits.operator_elects || traits.is_cluster()) return false;
     return state.nodes.size() > 1 && failover::mode_of(state) == changes::Mode::planned;
 }
 

@@ -40,6 +40,9 @@ std::optional<Error> why_no_failover_by_guard(Context& context, const InstanceSt
 }  // namespace
 
 std::optional<Error> why_no_guard(Context& context, const GuardOptions& options, const InstanceState& state) {
+    if (state.traits().operator_elects)
+        return Error{ErrorCode::refused, fmt::format("{} does not need a guard", state.full_name()),
+                     "its operator elects the master, and repairs the roles", Hint("status"), "ELECTED"};
     if (options.failover_after)
         if (std::optional<Error> why = why_no_failover_by_guard(context, state)) return why;
     if (!context.in_kubernetes() || !mode_for(state))

@@ -10,6 +10,7 @@
 #include "kube/request.h"
 #include "model/addresses.h"
 #include "model/hardening.h"
+#include "model/system.h"
 #include "observe/guard_presence.h"
 #include "observe/observe.h"
 #include "observe/roles.h"
@@ -65,6 +66,8 @@ class Scale {
         target_ = *target;
         has_sentinels_ = !state.sentinels.empty();
         if (target_.count == options_.count && settled(state).empty()) return change_.nothing_to_do();
+        if (const std::optional<Error> why = model::operator_owns_roles(state); why && leaves(state.masters.agreed))
+            return change_.refuse(*why);
         changes::Plan plan = change_.empty_plan();
         plan.checks = scale_checks(state, target_, options_);
         plan.notes = target_.notes;

@@ -55,7 +55,7 @@ void check_operator(const InstanceState& state, const ScaleTarget& target, const
             "the workload must not be managed by an operator (the operator would revert the replica count)",
             "change the replica count in the owning resource: " + target.controller->edit())
             .block(target.controller->relation());
-    else if (target.kind == "redisfailover")
+    else if (target.kind == "redisfailover" && !state.traits().operator_elects)
         check_spotahome_sentinels(state, options, out);
     else
         return;
@@ -71,6 +71,10 @@ Result<kube::OwnerReference> workload_to_scale(const InstanceState& state, Scale
     const bool servers = what == Scaled::replicas;
     if (state.traits().is_cluster())
         return fail(no_owner(state, "the instance is a Redis Cluster", "redis-cli --cluster add-node"));
+    if (!servers && state.traits().operator_elects)
+        return fail(no_owner(state, "the RedisFailover has no Sentinels",
+                             "set spec.sentinel.enabled: true in it: " +
+                                 Hint::kubectl("edit redisfailover", state.name, "-n", state.ns)));
     if (servers ? state.nodes.empty() : state.sentinels.empty())
         return fail(no_owner(state, servers ? "the instance has no pods" : "the instance has no Sentinels", {}));
     for (const kube::Pod* pod : scaled_pods(state, what))

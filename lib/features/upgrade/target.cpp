@@ -7,6 +7,7 @@
 #include "kube/reads.h"
 #include "kube/request.h"
 #include "kube/revision.h"
+#include "model/system.h"
 #include "runner/gitops_watch.h"
 
 #include <fmt/format.h>
@@ -34,6 +35,16 @@ Error operated_by(const kube::Owner& owner, bool keeps_image) {
             keeps_image ? "the operator replaces the pods itself, and could undo the failover"
                         : "the operator replaces the pods itself, and would restore the previous image",
             edit + risk, "OPERATOR"};
+}
+
+// Saremox/redis-operator docs/logic-operator-managed.md
+Error rolled_out_by_operator(Error refusal, bool keeps_image) {
+    const char* field = keeps_image ? "an entry of spec.redis.podAnnotations" : "spec.redis.image";
+    refusal.hint = fmt::format(
+        "change {} in the RedisFailover, and the operator replaces the pods; before version 4.2 it deletes the "
+        "master's pod without a handover, which can lose writes\n{}",
+        field, refusal.hint);
+    return refusal;
 }
 
 // The container that listens on the node's port.
@@ -94,6 +105,8 @@ Result<std::vector<UpgradedSet>> find_sets(kube::Client& client, const InstanceS
              "a Redis Cluster has several masters, but this command supports only one master and its replicas",
              "replace its pods one by one; before you replace a master, run CLUSTER FAILOVER on one of its replicas",
              "CLUSTER_MODE"});
+    if (std::optional<Error> why = model::operator_owns_roles(state))
+        return fail(rolled_out_by_operator(std::move(*why), keeps_image));
     std::map<std::string, const fleet::Node*> names;
     for (const NodeState& node : state.nodes) {
         const kube::Pod* pod = pod_of(state, node.name);

@@ -99,6 +99,7 @@ struct InstanceState : fleet::InstanceResources {
     Fact<Operations> operations;                   // for a verdict on health (health/assessment.h)
     Fact<GuardLease> guard;                        // in Kubernetes, for a report on protection (observe::Purpose)
     bool has_unread_sentinels = false;             // on plain hosts, Sentinels may exist that are not among `sentinels`
+    std::optional<Millis> operator_timeout;        // after which an operator without Sentinels replaces a silent master
     SentinelGroup sentinel_group;                  // Depth::details and Depth::measurements
     std::optional<KubernetesState> kubernetes;     // from Depth::measurements on
 

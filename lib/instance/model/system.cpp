@@ -257,6 +257,21 @@ bool decided_elsewhere(std::string_view system) {
     return traits_of(system).roles_by != RolesBy::nobody;
 }
 
+std::optional<Error> operator_owns_roles(const InstanceState& state) {
+    if (!state.traits().operator_elects) return std::nullopt;
+    std::string hint;
+    if (state.only_master() == nullptr)
+        hint = "the operator repairs this itself; to see what it waits for: " + Hint("logs", "--operator") + "\n";
+    if (state.masters.claimed.size() > 1)
+        hint += "if it cannot choose, delete the pod of the master whose writes may be lost\n";
+    hint += "to allow manual failovers, set spec.sentinel.enabled: true in the RedisFailover: " +
+            Hint::kubectl("edit redisfailover", state.name, "-n", state.ns);
+    // It aborts a FAILOVER that it did not send (Saremox/redis-operator docs/logic-operator-managed.md).
+    return Error{ErrorCode::refused, fmt::format("the operator elects the master of {}", state.full_name()),
+                 "its RedisFailover has no Sentinels, and the operator would undo a change of roles", std::move(hint),
+                 "OPERATOR_ELECTS"};
+}
+
 std::string way_to_one_master(std::string_view system) {
     return traits_of(system).roles_by == RolesBy::chance ? "scale to 1, or install the chart with replication"
                                                          : Hint("heal").text();

@@ -29,6 +29,7 @@ struct SystemTraits {
     bool config_stays = true;             // by the chart alone; ask InstanceState::config_stays()
     bool follows_names = false;           // replicas are told to follow a DNS name
     bool master_outside = false;          // all nodes follow an external master by design
+    bool operator_elects = false;         // without Sentinels, so no other program may change the roles
     bool can_be_hardened = false;         // `harden` knows the values of its chart
     std::string_view password_values{};   // how Helm makes the chart ask for a password
     std::string_view password_value{};    // where Helm's values may name the password itself
@@ -40,7 +41,7 @@ struct SystemTraits {
     bool is_cluster() const { return roles_by == RolesBy::a_cluster; }
     bool has_operator() const { return roles_by == RolesBy::an_operator; }
     // Its master is elected by Sentinels; an operator may make them do so.
-    bool has_sentinels() const { return roles_by == RolesBy::sentinels || has_operator(); }
+    bool has_sentinels() const { return roles_by == RolesBy::sentinels || (has_operator() && !operator_elects); }
 };
 
 const std::vector<SystemTraits>& known_systems();

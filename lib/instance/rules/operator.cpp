@@ -22,26 +22,44 @@ void about_unread(Findings& out, const Error& error) {
     else
         out.add(Severity::info, "OPERATOR_RESOURCE_UNKNOWN", "",
                 fmt::format(
-                    "it is unknown whether the RedisFailover is in bootstrap mode, because it could not be read: {}",
+                    "it is unknown whether the RedisFailover has Sentinels or is in bootstrap mode, because it could "
+                    "not be read: {}",
                     error.message),
                 error.hint);
 }
 
+// Sentinels that run act on the instance, whatever the RedisFailover says.
+bool lacks_sentinels_by_design(const InstanceState& state, const kube::FailoverSpec& spec) {
+    return !spec.has_sentinels && state.sentinels.empty();
+}
+
+void add_electing_operator(Findings& out, InstanceState& state, const kube::FailoverSpec& spec) {
+    state.system = "spotahome-no-sentinel";
+    state.operator_timeout = spec.failover_timeout;
+    state.evidence.push_back(fmt::format("RedisFailover {} does not enable Sentinels", spec.name));
+    if (!spec.is_paused) return;
+    out.add(Severity::warning, "OPERATOR_PAUSED", "",
+            "the annotation skip-reconcile stops the operator, so nothing replaces a dead master",
+            out.kubectl("annotate redisfailover", spec.name, fmt::format("{}-", kube::skip_reconcile_annotation)));
+}
+
 void about_counts(Findings& out, const InstanceState& state, const kube::FailoverSpec& spec) {
+    const bool has_sentinels = !lacks_sentinels_by_design(state, spec);
+    const char* consequence = has_sentinels ? ": the operator makes no repairs until the counts match" : "";
     const auto compare = [&](int64_t wanted, size_t there, std::string_view what) {
         if (wanted == static_cast<int64_t>(there)) return;
         out.add(Severity::warning, "OPERATOR_COUNT", "",
-                fmt::format("the RedisFailover specifies {} {}, but the actual count is {}: the operator makes no "
-                            "repairs until the counts match",
-                            wanted, what, there),
+                fmt::format("the RedisFailover specifies {} {}, but the actual count is {}{}", wanted, what, there,
+                            consequence),
                 out.kubectl("get pods", "-o", "wide"));
     };
     const auto staying = std::ranges::count(state.nodes, false, &NodeState::terminating);
     compare(spec.redis, static_cast<size_t>(staying), "Redis pods");
-    if (!spec.bootstrapping() || spec.bootstrap_sentinels) compare(spec.sentinels, state.sentinels.size(), "Sentinels");
+    const bool expects_sentinels = has_sentinels && (!spec.bootstrapping() || spec.bootstrap_sentinels);
+    if (expects_sentinels) compare(spec.sentinels, state.sentinels.size(), "Sentinels");
 }
 
-// The operator repairs the instance only while every pod is Running and there is exactly one master.
+// With Sentinels, the operator repairs the instance only while every pod is Running and there is exactly one master.
 void about_stalled_operator(Findings& out, const InstanceState& state) {
     for (const ProcessState* node : state.processes())
         if (node->not_running)
@@ -74,10 +92,23 @@ void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& s
             });
             state.evidence.push_back(fmt::format("RedisFailover {} has bootstrapNode {}:{}", spec->name,
                                                  spec->bootstrap_host, spec->bootstrap_port));
+        } else if (lacks_sentinels_by_design(state, *spec)) {
+            add_electing_operator(out, state, *spec);
         }
     }
-    if (!state.traits().master_outside) about_stalled_operator(out, state);
+    if (!state.traits().master_outside && !state.traits().operator_elects) about_stalled_operator(out, state);
     add_findings(state, out);
+}
+
+void leave_repairs_to_operator(InstanceState& state) {
+    if (!state.traits().operator_elects) return;
+    const Hint log = Findings(state).command("logs", "--operator");
+    for (Finding& finding : state.findings) {
+        const bool replaces_master = finding.hint_command == "failover" && finding.hint.contains("--accept-data-loss");
+        if (finding.hint_command != "heal" && !replaces_master && finding.code != "PODS_OUTDATED") continue;
+        finding.hint = "the operator repairs this itself; to see what it waits for: " + log;
+        finding.hint_command.clear();
+    }
 }
 
 void add_operator(InstanceState& state, const Result<std::vector<kube::Deployment>>& deployments) {
@@ -109,8 +140,10 @@ std::vector<kube::Access> operator_access(const std::string& ns) {
     std::vector<kube::Access> wanted;
     for (const std::string_view verb : {"list", "watch"})
         wanted.push_back(kube::access_to(verb, on::redis_failovers, ns, ""));
+    // It patches the role labels. The Saremox fork may not update pods.
+    for (const std::string_view verb : {"get", "patch"}) wanted.push_back(kube::access_to(verb, on::pods, ns, ""));
     for (const kube::Resource& resource :
-         {on::pods, on::services, on::config_maps, on::stateful_sets, on::deployments, on::disruption_budgets})
+         {on::services, on::config_maps, on::stateful_sets, on::deployments, on::disruption_budgets})
         for (const std::string_view verb : {"get", "update"}) wanted.push_back(kube::access_to(verb, resource, ns, ""));
     wanted.push_back(kube::access_to("get", on::secrets, ns, ""));
     return wanted;

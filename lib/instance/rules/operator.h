@@ -13,9 +13,12 @@
 namespace redisctl::rules {
 
 // `spec`: that of the pods' RedisFailover, or why it could not be read (not_found: no such object or kind). Sets the
-// system to spotahome-bootstrap if the spec says so, and adds findings for wrong counts and a stalled operator
-// (redis-operator v1.2.4 operator/redisfailover/checker.go CheckAndHeal).
+// system to the variant of "spotahome" that the spec describes, and adds findings for wrong counts and a stalled
+// operator (redis-operator v1.2.4 operator/redisfailover/checker.go CheckAndHeal).
 void add_failover_spec(InstanceState& state, const Result<kube::FailoverSpec>& spec);
+
+// Replaces the hints for repairs that redisctl would refuse, because the operator elects the master.
+void leave_repairs_to_operator(InstanceState& state);
 
 // `deployments`: of the operator itself. None found: it may run elsewhere, so whether it runs is unknown.
 void add_operator(InstanceState& state, const Result<std::vector<kube::Deployment>>& deployments);

@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "kube/managed_by.h"
+#include "kube/spotahome.h"
 #include "model/hardening.h"
 #include "model/home.h"
 #include "model/self_fence.h"
@@ -78,6 +79,22 @@ void assess_sentinels(const InstanceState& state, Protection& out) {
     }
 }
 
+void assess_operator(const InstanceState& state, Protection& out) {
+    for (const char* code : {"OPERATOR_NOT_READY", "OPERATOR_FORBIDDEN", "OPERATOR_PAUSED"}) {
+        if (!reports_problem(state.findings, code)) continue;
+        out.by = AutomaticFailover::none;
+        out.remark = "the operator does not work";
+        return;
+    }
+    out.by = AutomaticFailover::an_operator;
+    out.after = state.operator_timeout.value_or(kube::FailoverSpec().failover_timeout);
+}
+
+const char* actor_of(AutomaticFailover by) {
+    if (by == AutomaticFailover::an_operator) return "the operator";
+    return by == AutomaticFailover::guard ? "a guard" : "Sentinel";
+}
+
 // Empty if the guard would replace the master.
 std::string why_guard_replaces_nothing(const model::GuardLease& lease) {
     if (!has_working_guard(lease)) return "the guard does not see the instance";
@@ -127,6 +144,8 @@ std::string_view name_of(AutomaticFailover by) {
             return "guard";
         case AutomaticFailover::sentinel:
             return "sentinel";
+        case AutomaticFailover::an_operator:
+            return "operator";
         case AutomaticFailover::unknown:
             break;
     }
@@ -150,6 +169,8 @@ Protection protection_of(const InstanceState& state) {
     protection.is_permanent = is_failover_permanent(state);
     if (!state.sentinels.empty())
         assess_sentinels(state, protection);
+    else if (traits.operator_elects)
+        assess_operator(state, protection);
     else if (state.has_unread_sentinels || traits.has_sentinels())
         protection.remark = "no Sentinel was read";
     else if (!state.ns.empty())
@@ -168,8 +189,7 @@ std::string protection_sentence(const Protection& protection) {
     std::string text = "unknown whether a failover lasts; ";
     if (is_permanent) text = *is_permanent ? "failovers are permanent; " : "a restart can undo a failover; ";
     if (protection.after)
-        text += fmt::format("{} replaces a dead master after {}",
-                            protection.by == AutomaticFailover::guard ? "a guard" : "Sentinel",
+        text += fmt::format("{} replaces a dead master after {}", actor_of(protection.by),
                             exact_duration(*protection.after));
     else
         text += is_replacement_unknown ? "unknown what replaces a dead master" : "nothing replaces a dead master";

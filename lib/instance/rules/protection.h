@@ -12,7 +12,7 @@
 
 namespace redisctl::rules {
 
-enum class AutomaticFailover : uint8_t { unknown, none, guard, sentinel };
+enum class AutomaticFailover : uint8_t { unknown, none, guard, sentinel, an_operator };
 std::string_view name_of(AutomaticFailover by);
 
 struct Protection {

@@ -21,7 +21,8 @@ std::optional<int64_t> seconds_until_noticed(const InstanceState& state) {
 
 // With one replica, the setting would stop all writes whenever that replica is down.
 void about_lost_writes(Findings& out, const InstanceState& state) {
-    const bool others_promote = !state.sentinels.empty() || state.traits().has_sentinels();
+    const bool others_promote =
+        !state.sentinels.empty() || state.traits().has_sentinels() || state.traits().has_operator();
     const std::optional<size_t> master = state.index_of(state.masters.current);
     if (!others_promote || !master || !state.nodes[*master].view) return;
     if (state.nodes[*master].number("min-replicas-to-write") != 0) return;
