@@ -2,15 +2,16 @@
 
 None that was acknowledged is lost, or the plan said before that this cannot be promised."""
 from changing import Changing
-from versions import INSTALLED, VERSIONS
+from versions import INSTALLED, NEWEST_VALKEY, VERSIONS
 from watched import Watched
 
 # Their servers know no FAILOVER.
 OLD = ("6.0",)
 # No functions, and no SENTINEL DEBUG, which the tests use to make Sentinels faster.
 BEFORE_7 = ("6.0", "6.2")
+ALL_ENGINES = "sentinel-coordinated", "sentinel", "sentinel-ahead"
 # With Sentinels, where it is not the two that all others know.
-ENGINES = {"6.0": ("sentinel",), "valkey-9": ("sentinel-coordinated", "sentinel", "sentinel-ahead")}
+ENGINES = {"6.0": ("sentinel",), **dict.fromkeys(("valkey-9", NEWEST_VALKEY), ALL_ENGINES)}
 
 
 class Through(Changing):

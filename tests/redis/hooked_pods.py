@@ -130,7 +130,7 @@ class Release:
     def install_client(self) -> Path:
         """The hook uses the client of the server's own version."""
         *loader, server = program(self.version)
-        client = server.replace("-server", "-cli") if loader else str(Path(server).with_name("redis-cli"))
+        client = str(Path(server).with_name(Path(server).name.replace("-server", "-cli")))
         wrapper = self.folder / "bin" / "redis-cli"
         wrapper.parent.mkdir()
         wrapper.write_text(f'#!/bin/sh\nexec {shlex.join([*loader, shutil.which(client)])} "$@"\n')

@@ -3,10 +3,12 @@
 
 usage: tests/support/versions.py     fetches what is missing; prints each version with its program; exits 125 when one cannot be had
 
-They are kept in ${REDISCTL_TEST_CACHE:-${XDG_CACHE_HOME:-~/.cache}/redisctl-tests}/servers.
+The newest releases are in no package yet: NEWEST_REDIS and NEWEST_VALKEY name them, each with its client beside it.
+The others are kept in ${REDISCTL_TEST_CACHE:-${XDG_CACHE_HOME:-~/.cache}/redisctl-tests}/servers.
 """
 import functools
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -31,9 +33,14 @@ PACKAGES = {"bullseye": "redis-server", "bookworm": "redis-server", "trixie": "r
             "forky": "valkey-server"}
 # version → conda-forge's redis-server. Debian has none of these.
 FROM_CONDA_FORGE = {"6.2": "6.2.6", "7.4": "7.4.7", "8.6": "8.6.2", "8.8": "8.8.0"}
+NEWEST_REDIS, NEWEST_VALKEY = "newest-redis", "newest-valkey"
+# version → the variable that names its program, and the least release that the tests expect there
+FROM_ENVIRONMENT = {NEWEST_REDIS: ("NEWEST_REDIS", "Redis 8.12"), NEWEST_VALKEY: ("NEWEST_VALKEY", "Valkey 9.2")}
+PACKAGED = tuple(version for version in (*FROM_DEBIAN, *FROM_CONDA_FORGE) if version != "7.0")
 # Those that tests cover beside the installed one, which is 7.0 on Debian 12.
-VERSIONS = tuple(version for version in (*FROM_DEBIAN, *FROM_CONDA_FORGE) if version != "7.0")
+VERSIONS = (*PACKAGED, *FROM_ENVIRONMENT)
 INSTALLED = "installed"
+FUTURE = "future"  # Valkey 9, with the number of a release that redisctl does not know
 
 
 @functools.cache
@@ -60,6 +67,19 @@ def conda_server(release: str) -> Path:
     return kept("servers", f"redis-{release}", [release], make) / "root" / "bin" / "redis-server"
 
 
+def future_server() -> list:
+    *loader, original = program("valkey-9")
+
+    def make(folder: Path) -> None:
+        output = subprocess.run([*loader, original, "--version"], capture_output=True, check=True).stdout
+        release = re.search(rb"v=(\S+)", output)[1]
+        server = folder / "valkey-server"
+        server.write_bytes(Path(original).read_bytes().replace(release, b"9.9" + release[3:]))
+        server.chmod(0o755)
+
+    return [*loader, str(kept("servers", "future", [Path(original)], make) / "valkey-server")]
+
+
 def only(root: Path, *patterns: str) -> Path:
     found = sorted(path for pattern in patterns for path in root.glob(pattern))
     if not found:
@@ -74,6 +94,13 @@ def program(version: str = INSTALLED) -> list:
         if not (path := shutil.which("redis-server")):
             raise unittest.SkipTest("redis-server is not installed")
         return [path]
+    if version == FUTURE:
+        return future_server()
+    if version in FROM_ENVIRONMENT:
+        variable, release = FROM_ENVIRONMENT[version]
+        if not os.environ.get(variable):
+            raise unittest.SkipTest(f"{variable} does not name a server of {release} or later")
+        return [os.path.abspath(os.environ[variable])]
     if "/" in version:  # a program that the user has
         return [version]
     try:
@@ -94,7 +121,7 @@ def environment() -> dict:
 
 
 def main() -> int:
-    for version in VERSIONS:
+    for version in PACKAGED:
         try:
             words = program(version)
             said = subprocess.run([*words, "--version"], env=environment(), capture_output=True, text=True, timeout=30)
