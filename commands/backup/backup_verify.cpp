@@ -68,6 +68,7 @@ Result<backup::Checked> check_aof_of_server(const Named& target) {
         commands.value = "it ends in the middle of a command or transaction; `restore aof --truncated` accepts that";
     else
         commands.value = counted(read->commands, "command") + ", all complete; there is no manifest to compare with";
+    if (!read) commands.hint = read.error().hint;
     backup::Checked checked;
     checked.checks = {commands};
     return checked;

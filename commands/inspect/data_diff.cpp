@@ -122,7 +122,7 @@ std::string summary(const std::string& source, const Comparison& comparison) {
 
 template <bool compared>
 void listed_key_fields(Fields& out, const ListedKey& key) {
-    const Json kinds = compared ? is::one_of({"missing", "extra", "type", "value", "expiry"})
+    const Json kinds = compared ? is::one_of({"missing", "extra", "type", "value", "expiry", "flags"})
                                 : is::one_of({"changing", "unsupported"});
     out.add("database", key.database).column("DB");
     out.add("key", printable(key.key), "the key name, with unprintable bytes escaped").column("KEY", key.key);
@@ -146,7 +146,7 @@ void comparison_fields(Fields& out, const InstanceState& state, const std::strin
     out.move_to_end({"SOURCE-KEYS"});
     out.add("equal", one.equal).column("EQUAL");
     out.add("different", one.different).column("DIFFERENT");
-    out.add("notCompared", one.not_compared, "keys that kept changing, or whose type cannot be read")
+    out.add("notCompared", one.not_compared, "keys that kept changing, or that cannot be read completely")
         .column("NOT-COMPARED");
     out.list("differences", listed_key_fields<true>, one.differences);
     out.list("notComparedKeys", listed_key_fields<false>, one.skipped);

@@ -64,6 +64,20 @@ KeyState key_of(const char* type, uint64_t value, std::optional<int64_t> expires
     return state;
 }
 
+// A set with one member, and then the replies to whatever else the features ask for.
+KeyState read_set(const Features& features, const std::vector<std::pair<redis::Request, Value>>& later) {
+    KeyReader reader("key", features);
+    REQUIRE(reader.take(std::vector{text("set"), number(-1)}, 0));
+    REQUIRE(reader.take(std::vector{number(1), number(100)}, 0));
+    REQUIRE(reader.take(std::vector{page("0", {"a"})}, 0));
+    for (const auto& [request, reply] : later) {
+        CHECK(next_request(reader) == redis::encode(request));
+        REQUIRE(reader.take({&reply, 1}, 0));
+    }
+    REQUIRE(reader.done());
+    return reader.state();
+}
+
 constexpr Tolerance tolerance{1000, 50'000};
 
 }  // namespace
@@ -182,4 +196,37 @@ TEST_CASE("data diff: only a complete comparison is identical") {
     CHECK(comparison.result() == "unknown");
     comparison.different = 1;
     CHECK(comparison.result() == "different");
+}
+
+TEST_CASE("data diff: the expiry of set members is compared") {
+    const auto expiring = [](int64_t time) {
+        const Value times{Value::Type::array, {}, 0, {number(time)}};
+        return read_set(features_of("redis", "8.12.2"), {{{"SPEXPIRETIME", "key", "MEMBERS", "1", "a"}, times}});
+    };
+    const KeyState older = read_set(features_of("redis", "8.8.0"), {});
+    CHECK(compare(expiring(-1), older, tolerance) == Verdict::equal);
+    CHECK(compare(expiring(90'000), older, tolerance) == Verdict::expiry);
+    CHECK(compare(expiring(90'000), expiring(90'500), tolerance) == Verdict::equal);
+}
+
+TEST_CASE("data diff: every BLESS flag is compared") {
+    const auto flagged = [](const Value& reply) {
+        return read_set({.key_flags = true}, {{{"BLESS", "GET", "key"}, reply}});
+    };
+    const KeyState plain = read_set({}, {});
+    CHECK(compare(flagged(list({})), plain, tolerance) == Verdict::equal);
+    CHECK(compare(flagged(list({"A-LATER-FLAG"})), plain, tolerance) == Verdict::flags);
+    CHECK(compare(flagged(error("NOPERM no")), plain, tolerance) == Verdict::unsupported);
+    CHECK(compare(flagged(error("ERR no such key")), plain, tolerance) == Verdict::changing);
+}
+
+TEST_CASE("data diff: an unknown encoding of an unknown release is equal only byte for byte") {
+    const auto dumped = [](char type, const char* value) {
+        const Value dump = text(type + std::string(value) + std::string(10, '\0'));
+        return read_set(features_of("valkey", "99.0.0"), {{{"DUMP", "key"}, dump}});
+    };
+    CHECK(compare(dumped(2, "table"), dumped(20, "listpack"), tolerance) == Verdict::equal);
+    CHECK(compare(dumped(24, "expires"), dumped(24, "expires"), tolerance) == Verdict::equal);
+    CHECK(compare(dumped(24, "expires"), dumped(24, "expires later"), tolerance) == Verdict::unsupported);
+    CHECK(compare(dumped(20, "listpack"), dumped(24, "expires"), tolerance) == Verdict::unsupported);
 }

@@ -52,3 +52,15 @@ TEST_CASE("what is not known is not guessed, but two of one minor version are th
     CHECK(can_load({"valkey", "99.0.2"}, {"redis", "99.0.1"}) == std::nullopt);
     CHECK(can_load({"redis", ""}, {"redis", ""}) == std::nullopt);
 }
+
+TEST_CASE("a later release loads what an earlier one of its product writes or loads") {
+    CHECK(can_load({"redis", "99.0.0"}, {"redis", "7.0.15"}) == true);
+    CHECK(can_load({"redis", "99.2.0"}, {"redis", "99.0.0"}) == true);
+    CHECK(can_load({"redis", "99.0.0"}, {"redis", "99.2.0"}) == std::nullopt);
+    CHECK(can_load({"redis", "8.10.5"}, {"redis", "8.12.2"}) == false);
+    CHECK(can_load({"valkey", "99.0.0"}, {"valkey", "9.2.2"}) == true);
+    CHECK(can_load({"valkey", "99.0.0"}, {"redis", "7.2.4"}) == true);
+    CHECK(can_load({"redis", "99.0.0"}, {"valkey", "8.1.1"}) == true);
+    CHECK(can_load({"valkey", "99.0.0"}, {"redis", "7.4.0"}) == std::nullopt);
+    CHECK(can_load({"redis", "99.0.0"}, {"valkey", "9.0.0"}) == std::nullopt);
+}

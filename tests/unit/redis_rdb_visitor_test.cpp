@@ -2,6 +2,8 @@
 #include "redis/dump_payload.h"
 #include "redis/lzf.h"
 #include "redis/rdb_reader.h"
+#include "redis/rdb_types.h"
+#include "restore/dumped_keys.h"
 
 #include <doctest/doctest.h>
 
@@ -120,4 +122,24 @@ TEST_CASE("LZF is undone, and nothing broken is believed") {
     CHECK(!lzf_decompress("\x02"s + "abc" + "\xe0\x00\x03"s, 12));  // from before the begin
     CHECK(!lzf_decompress("\x02"s + "abc", uint64_t{1} << 40));     // no memory is taken for that
     CHECK(lzf_decompress("", 0) == "");
+}
+
+TEST_CASE("a BLESS flag belongs to the next key only") {
+    const Heard heard = hear("REDIS0017\xf1\0"s + text("a") + text("1") + "\0"s + text("b") + text("2"), 1);
+    REQUIRE(heard.keys.size() == 2);
+    CHECK(heard.keys[0].key.is_blessed);
+    CHECK(!heard.keys[1].key.is_blessed);
+}
+
+TEST_CASE("the next type of Valkey is not taken for the type of Redis with its number") {
+    const auto key_of_dump = [](int format) {
+        Heard heard;
+        DumpReader reader(heard, format);
+        REQUIRE(reader.key({}));
+        REQUIRE(reader.value(std::string(9, '\0') + "\x18value"));
+        return heard.keys.at(0).key;
+    };
+    CHECK(key_of_dump(17).type == rdb_type::expiring_hash);
+    CHECK(key_of_dump(82).type == rdb_type::unknown);
+    CHECK(key_of_dump(82).unknown_type == 24);
 }

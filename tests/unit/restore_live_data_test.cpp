@@ -35,12 +35,14 @@ TEST_CASE("A filtered replay removes nothing") {
     CHECK(remaining("unlink a b; RPOP q; LMOVE q r LEFT LEFT; FLUSHDB; JSON.DEL j; XGROUP SETID s g 0").empty());
     CHECK(remaining("PEXPIREAT a 99; SET b 1 PXAT 99; RESTORE c 99 x REPLACE ABSTTL; HSETEX h PXAT 9 FIELDS 1 f v")
               .empty());
+    CHECK(remaining("SADD s a; SPEXPIREAT s 9 MEMBERS 1 b; SADDEX s PXAT 9 MEMBERS 1 c") == stream_of("SADD s a"));
     const char* harmless = "MULTI; SET a 1 PXAT 101; SET PXAT 1; XGROUP CREATE s g 0; RESTORE c 0 x ABSTTL; EXEC";
     CHECK(remaining(harmless) == stream_of(harmless));
 }
 
 TEST_CASE("A filtered replay leaves no key behind that was released or has expired") {
     CHECK(remaining("SET lock 1; DEL lock; INCR rate; PEXPIREAT rate 50; INCR rate").empty());
+    CHECK(remaining("SET a 1; BLESS SET a NO-EVICT; DEL a").empty());
     CHECK(remaining("SET a 1; DEL a; SET a 2") == stream_of("SET a 2"));
     CHECK(remaining("SET 1 a; SELECT 1; DEL 1") == stream_of("SET 1 a; SELECT 1"));
     CHECK(remaining("SET a 1 PXAT 50; PEXPIREAT a 200") == stream_of("SET a 1; PEXPIREAT a 200"));

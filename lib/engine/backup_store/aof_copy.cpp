@@ -4,6 +4,7 @@
 #include "base/reasons.h"
 #include "base/text.h"
 #include "redis/command_stream.h"
+#include "redis/rdb_types.h"
 #include "redis/rdb_walk.h"
 #include "storage/file.h"
 
@@ -36,6 +37,11 @@ class ExpiringFieldFinder final : public redis::RdbVisitor {
   private:
     bool found_ = false;
 };
+
+bool starts_as_rdb(std::string_view bytes) {
+    return bytes.starts_with("REDIS") || bytes.starts_with("VALKEY") ||
+           bytes.starts_with(redis::compressed_stream_magic);
+}
 
 // Some of the later commands may already be in such a base, and would be applied twice.
 Error scanned_base_error(const std::string& path) {
@@ -90,8 +96,7 @@ class AofCopy final : private redis::CommandVisitor {
         std::optional<redis::rdb::Walk> rdb;
         uint64_t offset = 0;
         const auto parse = [&](std::string_view chunk) -> Result<void> {
-            if (offset == 0 && (chunk.starts_with("REDIS") || chunk.starts_with("VALKEY")))
-                rdb.emplace(base_, &base_fields_);
+            if (offset == 0 && starts_as_rdb(chunk)) rdb.emplace(base_, &base_fields_);
             if (rdb && rdb->going()) TRY(rdb->feed(chunk));
             // A checksum follows the end mark.
             const uint64_t rdb_end = !rdb ? 0 : rdb->ended() ? rdb->walked() + sizeof(uint64_t) : UINT64_MAX;

@@ -2,6 +2,7 @@
 
 #include "backup_store/check.h"
 #include "base/text.h"
+#include "redis/rdb_types.h"
 #include "storage/stage.h"
 
 #include <fmt/core.h>
@@ -98,8 +99,14 @@ Result<AofSet> set_of_file(const std::string& path) {
     TRY(measure(set));
     std::string head(storage::sealed_magic.size(), '\0');
     std::ifstream(path, std::ios::binary).read(head.data(), static_cast<std::streamsize>(head.size()));
-    const std::initializer_list<std::string_view> magics{
-        "REDIS", "VALKEY", "*", "#", storage::zstd_magic, storage::gzip_magic, storage::sealed_magic};
+    const std::initializer_list<std::string_view> magics{"REDIS",
+                                                         "VALKEY",
+                                                         redis::compressed_stream_magic,
+                                                         "*",
+                                                         "#",
+                                                         storage::zstd_magic,
+                                                         storage::gzip_magic,
+                                                         storage::sealed_magic};
     if (std::ranges::any_of(magics, [&](std::string_view magic) { return head.starts_with(magic); })) return set;
     return no_set(path, set.bytes == 0 ? "it is empty" : "it does not start with an RDB or a command");
 }
@@ -176,9 +183,11 @@ Result<AofSet> aof_set(const Named& named) {
 Result<void> verify(AofSet& set) {
     if (set.manifest || set.files.empty() || !set.files.front().ends_with(rdb_ending)) return {};
     TRY_ASSIGN(Checked checked, check_rdb({set.paths().front(), {}}));
-    for (const Check& check : checked.checks)
-        if (check.has_failed() && check.name != restorable_check)
-            return fail(damaged_aof(set, fmt::format("{}: {}", check.name, check.value)));
+    for (const Check& check : checked.checks) {
+        if (!check.has_failed() || check.name == restorable_check) continue;
+        const Error error = damaged_aof(set, fmt::format("{}: {}", check.name, check.value));
+        return fail(check.hint.empty() ? error : Error(error).with_hint(check.hint));
+    }
     set.notes = std::move(checked.facts->notes);
     return {};
 }

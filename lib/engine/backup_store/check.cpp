@@ -31,7 +31,8 @@ Check manifest_check(const char* name, bool same, const std::string& found, cons
 }
 
 Check broken_rdb_check(const Error& error) {
-    return {error.reason == reasons::rdb_checksum ? "checksum" : "rdb", changes::Verdict::block, "", sentence(error)};
+    const char* name = error.reason == reasons::rdb_checksum ? "checksum" : "rdb";
+    return {name, changes::Verdict::block, "", sentence(error), "", error.hint};
 }
 
 Check keys_check(const redis::RdbFacts& facts, const std::optional<Manifest>& manifest) {

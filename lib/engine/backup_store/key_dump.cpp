@@ -12,6 +12,8 @@
 #include "redis/info_fields.h"
 #include "redis/keyspace.h"
 #include "redis/rdb_reader.h"
+#include "redis/rdb_types.h"
+#include "redis/rdb_version.h"
 #include "redis/reply_error.h"
 
 #include <fmt/core.h>
@@ -33,7 +35,7 @@ namespace {
 constexpr char rdb_function_opcode = '\xf5', rdb_aux_opcode = '\xfa';
 constexpr char rdb_expiry_opcode = '\xfc', rdb_select_opcode = '\xfe', rdb_end_opcode = '\xff';
 constexpr char rdb_32_bit_length = '\x80';
-constexpr int oldest_rdb_format = 9, first_format_with_functions = 10, first_valkey_format = 80;
+constexpr int oldest_rdb_format = 9, first_format_with_functions = 10;
 
 // The values of one batch are held in the node's output buffer and here.
 constexpr int64_t dump_batch_bytes = 4 << 20;
@@ -75,6 +77,10 @@ class KeyDump {
 
     Result<redis::RdbFacts> run() {
         context_.fleet().keep_connections();
+        if (!redis::rdb_version_of({view_.server, view_.version}))
+            warn_of_attributes("any attribute of a key other than its value, expiry and BLESS flag",
+                               fmt::format("redisctl does not know {} {}", view_.server, printable(view_.version)),
+                               "use a newer redisctl");
         TRY(add_databases());
         if (bytes_ == 0 && scan_ == nullptr)
             return fail(ErrorCode::conflict, fmt::format("all keys of {} have expired", node_.name));
@@ -121,7 +127,7 @@ class KeyDump {
 
     Result<void> write_header_once(int format) {
         if (bytes_ > 0) return {};
-        const bool is_valkey = format >= first_valkey_format;
+        const bool is_valkey = format >= redis::first_valkey_format;
         TRY(write(is_valkey ? fmt::format("VALKEY{:03}", format) : fmt::format("REDIS{:04}", format)));
         if (scan_ == nullptr) return {};
         return write(rdb_aux_opcode + rdb_string(backup::scan_note) + rdb_string("1"));
@@ -138,7 +144,8 @@ class KeyDump {
 
     Result<void> add_databases() {
         // The observation can be as old as a prompt, and then lack a database.
-        TRY_ASSIGN(const auto replies, ask({{"INFO", "keyspace"}}));
+        TRY_ASSIGN(const auto replies, ask({{"INFO", "keyspace"}, {"INFO", "stats"}}));
+        has_blessed_keys_ = redis::count_of(redis::parse_info(replies.back().text), "blessed_keys") > 0;
         TRY_ASSIGN(const auto keyspace, redis::read_info(replies.front(), "keyspace"));
         auto databases = redis::keys_by_database(keyspace);
         databases.try_emplace("db0");  // so that a missing permission also shows on an empty server
@@ -196,12 +203,35 @@ class KeyDump {
         return add_keys(keys.subspan(first));
     }
 
+    void warn_of_attributes(std::string_view what, std::string cause, std::string hint) {
+        context_.messages().warn({ErrorCode::conflict, fmt::format("the backup of {} leaves out {}", node_.name, what),
+                                  std::move(cause), std::move(hint), "KEY_ATTRIBUTES_LEFT_OUT"});
+    }
+
+    // A list for each key; empty unless it is blessed.
+    Result<std::vector<redis::Value>> flags_of(std::span<const std::string> keys) {
+        if (!has_blessed_keys_) return std::vector<redis::Value>(keys.size());
+        std::vector<redis::Request> requests;
+        for (const std::string& key : keys) requests.push_back({"BLESS", "GET", key});
+        TRY_ASSIGN(std::vector<redis::Value> replies, send(std::move(requests)));
+        for (const redis::Value& reply : replies) {
+            if (!reply.is_error() || reply.text == "ERR no such key") continue;
+            const Error error = redis::reply_error(reply, "BLESS");
+            if (!is_command_unavailable(error)) return fail(error);
+            warn_of_attributes("which keys are protected from eviction", error.message, "allow BLESS GET");
+            has_blessed_keys_ = false;
+            break;
+        }
+        return replies;
+    }
+
     // PTTL follows DUMP, so that a key that is created between the two cannot lose its expiry.
     Result<void> add_keys(std::span<const std::string> keys) {
         constexpr int64_t no_such_key = -2;
         std::vector<redis::Request> requests;
         for (const std::string& key : keys) requests.insert(requests.end(), {{"DUMP", key}, {"TIME"}, {"PTTL", key}});
         TRY_ASSIGN(const auto replies, ask(requests));
+        TRY_ASSIGN(const auto flags, flags_of(keys));
         for (size_t i = 0; i < keys.size(); i++) {
             const redis::Value& payload = replies[3 * i];
             const int64_t ttl = replies[3 * i + 2].integer;
@@ -213,6 +243,7 @@ class KeyDump {
                 TRY_ASSIGN(const int64_t now, milliseconds_of(replies[3 * i + 1]));
                 head += rdb_expiry_opcode + rdb_little_endian(static_cast<uint64_t>(now + ttl));
             }
+            if (!flags[i].elements.empty()) head += static_cast<char>(redis::blessed_opcode);
             head += value.front() + rdb_string(keys[i]);
             TRY(write(head));
             TRY(write(value.substr(1)));
@@ -274,7 +305,7 @@ class KeyDump {
     backup::SeenKeys seen_;
     redis::RdbReader reader_;
     uint64_t checksum_ = 0, bytes_ = 0, database_ = 0;
-    bool is_database_written_ = false, has_memory_usage_ = true;
+    bool is_database_written_ = false, has_memory_usage_ = true, has_blessed_keys_ = false;
 };
 
 }  // namespace

@@ -36,6 +36,11 @@ class Comparer {
             if (!source_.error()) target.result.source_keys = source_.key_count();
             if (!target.node.error()) target.result.target_keys = target.node.key_count();
         }
+        // That costs a request for each key, so it is done only if a node has such keys.
+        const auto has_blessed_keys = [](const Target& target) { return target.node.has_blessed_keys(); };
+        if (!source_.has_blessed_keys() && std::ranges::none_of(targets_, has_blessed_keys)) return;
+        source_.read_key_flags();
+        for (Target& target : targets_) target.node.read_key_flags();
     }
 
     std::vector<Comparison> run() {

@@ -2,6 +2,8 @@
 
 #include "base/text.h"
 #include "data_diff/digest.h"
+#include "redis/dump_payload.h"
+#include "redis/rdb_version.h"
 #include "redis/reply_error.h"
 
 #include <algorithm>
@@ -20,6 +22,10 @@ constexpr int64_t short_string_bytes = 1024, piece_bytes = int64_t{128} * 1024;
 // Element sizes are only estimated, so a piece is also limited in elements: at first to few, then to as many as were
 // read before.
 constexpr int64_t first_piece_elements = 32, max_piece_elements = 256, max_distant_piece_elements = 2048;
+// A DUMP blocks the server, and cannot be read in pieces.
+constexpr int64_t max_dumped_bytes = 1 << 20, max_dumped_elements = 10'000;
+// The last RDB types of Redis 8.12 and Valkey 9.2, all of whose contents are compared, or whose keys are opaque.
+constexpr uint8_t last_redis_type = 35, last_valkey_type = 23;
 
 struct TypeCommands {
     std::string_view name, length, piece;
@@ -71,14 +77,21 @@ Features features_of(std::string_view server, std::string_view version) {
     const auto since = [&](int64_t major, int64_t minor) {
         return std::pair(part(0), part(1)) >= std::pair(major, minor);
     };
-    return {since(7, 0), server == "valkey" ? since(9, 0) : since(7, 4), since(7, 2)};
+    const bool is_valkey = server == "valkey";
+    Features features{.absolute_expiry = since(7, 0),
+                      .field_expiry = is_valkey ? since(9, 0) : since(7, 4),
+                      .no_touch = since(7, 2),
+                      .member_expiry = !is_valkey && since(8, 12)};
+    if (!redis::rdb_version_of({server, version}))
+        features.last_known_type = is_valkey ? last_valkey_type : last_redis_type;
+    return features;
 }
 
 // The name of a request of the current step.
 std::string_view KeyReader::command(size_t index) const {
     const TypeCommands& commands = type_commands.at(static_cast<size_t>(type_));
     if (step_ == Step::size) return index == 0 ? commands.length : "MEMORY";
-    if (step_ == Step::field_expiry) return "HPEXPIRETIME";
+    if (step_ == Step::field_expiry) return type_ == Type::set ? "SPEXPIRETIME" : "HPEXPIRETIME";
     if (step_ == Step::stream_info) return "XINFO";
     if (index == 1) return features_.absolute_expiry ? "PEXPIRETIME" : "PTTL";
     return step_ == Step::header ? "TYPE" : commands.piece;
@@ -90,8 +103,14 @@ int64_t KeyReader::piece_length() const {
     return std::max<int64_t>(1, std::min({limit, piece_bytes / element_bytes_, state_.length - read_}));
 }
 
+bool KeyReader::needs_dump() const {
+    const bool is_small = data_bytes_ <= max_dumped_bytes && (type_ == Type::string || read_ <= max_dumped_elements);
+    return features_.last_known_type && !state_.opaque && is_small;
+}
+
 int64_t KeyReader::expected_bytes() const {
     constexpr int64_t overhead = 2 * sizeof(Value);
+    if (step_ == Step::attributes) return overhead + (needs_dump() ? data_bytes_ : 0);
     if (step_ == Step::short_string || step_ == Step::assumed_string) return short_string_bytes;
     if (step_ == Step::stream_info) return 2 * element_bytes_ + 32 * overhead;  // it holds the first and last entry
     if (step_ == Step::field_expiry) return std::ssize(fields_) * overhead;
@@ -104,6 +123,11 @@ int64_t KeyReader::expected_bytes() const {
 }
 
 size_t KeyReader::ask(std::string& out) const {
+    if (step_ == Step::attributes) {
+        if (features_.key_flags) append_request(out, {"BLESS", "GET", key_});
+        if (needs_dump()) append_request(out, {"DUMP", key_});
+        return features_.key_flags && needs_dump() ? 2 : 1;
+    }
     const std::string_view name = command(0);
     if (step_ == Step::header || step_ == Step::size) {
         append_request(out, {name, key_});
@@ -127,7 +151,8 @@ size_t KeyReader::ask(std::string& out) const {
         return 2;
     }
     if (step_ == Step::field_expiry)
-        append_request(out, {name, key_, "FIELDS", std::to_string(fields_.size())}, fields_);
+        append_request(out, {name, key_, type_ == Type::set ? "MEMBERS" : "FIELDS", std::to_string(fields_.size())},
+                       fields_);
     else if (type_ == Type::set || type_ == Type::hash)
         append_request(out, {name, key_, cursor_, "COUNT", std::to_string(piece_length())});
     else if (type_ == Type::stream)
@@ -141,6 +166,33 @@ size_t KeyReader::ask(std::string& out) const {
 }
 
 Result<int64_t> KeyReader::take(std::span<const Value> replies, int64_t now) {
+    if (step_ == Step::attributes) {
+        take_attributes(replies);
+        return std::ssize(replies.back().text);
+    }
+    TRY_ASSIGN(const int64_t bytes, take_value(replies, now));
+    data_bytes_ += bytes;
+    const bool has_value = done() && state_.exists() && !state_.torn;
+    if (has_value && (features_.key_flags || needs_dump())) step_ = Step::attributes;
+    return bytes;
+}
+
+void KeyReader::take_attributes(std::span<const Value> replies) {
+    step_ = Step::done;
+    const auto is_gone = [](const Value& reply) {
+        return reply.is_nil() || (reply.is_error() && reply.text == "ERR no such key");
+    };
+    if (std::ranges::any_of(replies, is_gone)) return mark_torn();
+    state_.has_unread_part = std::ranges::any_of(replies, &Value::is_error);
+    if (state_.has_unread_part) return;
+    for (const Value& flag : replies.front().elements) state_.flags += (state_.flags.empty() ? "" : " ") + flag.text;
+    const std::string_view dump = replies.back().text;
+    constexpr size_t footer_size = redis::DumpPayload::footer_size;
+    if (dump.size() > footer_size && static_cast<uint8_t>(dump.front()) > features_.last_known_type)
+        state_.unknown_encoding = chain(0, dump.substr(0, dump.size() - footer_size));
+}
+
+Result<int64_t> KeyReader::take_value(std::span<const Value> replies, int64_t now) {
     for (size_t i = 0; i < replies.size(); i++) {
         if (!replies[i].is_error() || command(i) == "MEMORY") continue;  // MEMORY USAGE is optional
         if (replies[i].error_word() != "WRONGTYPE" && replies[i].text != "ERR no such key")
@@ -241,10 +293,11 @@ void KeyReader::take_scanned(const Value& reply) {
     cursor_ = reply.elements[0].text;
     const std::vector<Value>& items = reply.elements[1].elements;
     const size_t width = type_ == Type::hash ? 2 : 1;
+    const bool can_expire = type_ == Type::hash ? features_.field_expiry : features_.member_expiry;
     for (size_t i = 0; i + width <= items.size(); i += width) {
         const uint64_t member = chain(0, items[i].text);
         state_.value += width == 2 ? chain(member, items[i + 1].text) : member;
-        if (width == 2 && features_.field_expiry) fields_.push_back(items[i].text);
+        if (can_expire) fields_.push_back(items[i].text);
         read_++;
     }
     // Too many: it grew, or the scan repeated elements. Too few is normal, because HLEN counts expired fields.

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,6 +21,10 @@ struct Features {
     bool field_expiry = false;     // HPEXPIRETIME
     bool no_touch = false;         // CLIENT NO-TOUCH
     bool is_distant = false;       // a round trip costs more than a large piece
+    bool member_expiry = false;    // SPEXPIRETIME
+    bool key_flags = false;        // BLESS GET
+    // Set for a release that redisctl does not know. A DUMP of a later type than this may hold more than is compared.
+    std::optional<uint8_t> last_known_type = {};
 };
 Features features_of(std::string_view server, std::string_view version);
 
@@ -49,11 +54,14 @@ class KeyReader {
     KeyState& state() { return state_; }
 
   private:
-    enum class Step { header, assumed_string, short_string, size, piece, field_expiry, stream_info, done };
+    enum class Step { header, assumed_string, short_string, size, piece, field_expiry, stream_info, attributes, done };
     enum class Type { string, list, set, zset, hash, stream };
 
     std::string_view command(size_t index) const;
     int64_t piece_length() const;
+    bool needs_dump() const;
+    Result<int64_t> take_value(std::span<const redis::Value> replies, int64_t now);
+    void take_attributes(std::span<const redis::Value> replies);
     void take_header(std::string_view type, const redis::Value& expiry, int64_t now);
     void take_string(std::string_view bytes);
     void take_ordered(const std::vector<redis::Value>& items);
@@ -68,9 +76,10 @@ class KeyReader {
     Type type_ = Type::string;
     KeyState state_;
     int64_t read_ = 0;                 // bytes or elements so far
+    int64_t data_bytes_ = 0;           // so far
     int64_t element_bytes_ = 1;        // estimated
     std::string cursor_ = "0";         // of HSCAN or SSCAN, or the next stream ID
-    std::vector<std::string> fields_;  // of the last piece of a hash
+    std::vector<std::string> fields_;  // of the last piece of a hash or set
 };
 
 }  // namespace redisctl::data_diff

@@ -21,8 +21,8 @@ bool has_same_field_expiry(const KeyState& source, const KeyState& target, int64
 }  // namespace
 
 std::string_view verdict_name(Verdict verdict) {
-    static constexpr std::array<std::string_view, 8> names{"equal", "missing", "extra",    "type",
-                                                           "value", "expiry",  "changing", "unsupported"};
+    static constexpr std::array<std::string_view, 9> names{"equal",  "missing", "extra",    "type",       "value",
+                                                           "expiry", "flags",   "changing", "unsupported"};
     return names.at(static_cast<size_t>(verdict));
 }
 
@@ -44,7 +44,10 @@ Verdict compare(const KeyState& source, const KeyState& target, const Tolerance&
     if (!same_fields || source.expires_at.has_value() != target.expires_at.has_value() ||
         (source.expires_at && std::abs(*source.expires_at - *target.expires_at) > tolerance.expiry_ms))
         return Verdict::expiry;
-    return source.opaque ? Verdict::unsupported : Verdict::equal;
+    if (source.has_unread_part || target.has_unread_part) return Verdict::unsupported;
+    if (source.flags != target.flags) return Verdict::flags;
+    const bool is_fully_compared = !source.opaque && source.unknown_encoding == target.unknown_encoding;
+    return is_fully_compared ? Verdict::equal : Verdict::unsupported;
 }
 
 std::string describe(const KeyState& state) {
@@ -52,7 +55,13 @@ std::string describe(const KeyState& state) {
     std::string text = state.type;
     if (!state.opaque && !state.torn) text += ", " + counted(state.length, state.type == "string" ? "byte" : "element");
     if (state.expires_at) text += ", expires " + rfc3339(*state.expires_at / 1000);
-    if (state.first_field_expiry) text += ", first field expires " + rfc3339(*state.first_field_expiry / 1000);
+    if (state.first_field_expiry) {
+        text += state.type == "set" ? ", first member expires " : ", first field expires ";
+        text += rfc3339(*state.first_field_expiry / 1000);
+    }
+    if (!state.flags.empty()) text += ", " + printable(state.flags);
+    if (state.unknown_encoding) text += ", in an unknown encoding";
+    if (state.has_unread_part) text += ", BLESS GET or DUMP is refused";
     return text;
 }
 

@@ -114,6 +114,7 @@ NodeReader::NodeReader(std::unique_ptr<fleet::Pipeline> pipeline, Features featu
     if (features_.no_touch) try_call({"CLIENT", "NO-TOUCH", "ON"});
     for (const auto& [name, count] : redis::keys_by_database(info("keyspace")))
         if (const auto number = parse_int(std::string_view(name).substr(2))) databases_[*number] = count;
+    blessed_keys_ = redis::count_of(info("stats"), "blessed_keys");
     const Deadline distant_after = Deadline::after(Millis(10));
     if (const redis::Value time = try_call({"TIME"}); time.elements.size() == 2)
         clock_offset_ =

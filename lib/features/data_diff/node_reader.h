@@ -48,6 +48,9 @@ class NodeReader {
     int64_t now() const;                                                        // its clock, in Unix milliseconds
     const std::map<int64_t, int64_t>& databases() const { return databases_; }  // key counts at the start
     int64_t key_count() const;
+    bool has_blessed_keys() const { return blessed_keys_ > 0; }  // at the start
+    // From now on, each key's flags are read too, if the node has BLESS.
+    void read_key_flags() { features_.key_flags = blessed_keys_.has_value(); }
 
     // Starts a new scan there. A database that the node does not have reads as empty.
     void select(int64_t database);
@@ -89,6 +92,7 @@ class NodeReader {
     Features features_;
     std::optional<Error> error_;
     int64_t clock_offset_ = 0;
+    std::optional<int64_t> blessed_keys_;
     std::map<int64_t, int64_t> databases_;
     std::string keyspace_field_, cursor_;
     bool has_database_ = true, scan_finished_ = false;

@@ -193,7 +193,7 @@ Result<void> check_by_server(Context& context, const backup::Named& named, const
 
 Result<redis::RdbFacts> visit_keys(const RestoreFile& file, redis::RdbVisitor& visitor,
                                    const std::function<void(uint64_t)>& progress) {
-    DumpReader dumps(visitor);
+    DumpReader dumps(visitor, file.dumped ? file.dumped->format : 0);
     // The checksum of this private copy has already been verified.
     redis::RdbFacts facts;
     redis::rdb::Walk reader(facts, file.dumped ? &dumps : &visitor);

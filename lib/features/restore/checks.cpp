@@ -36,6 +36,7 @@ class RestoreJudge {
         command();
         unknown_types();
         stream_features();
+        key_attributes();
         databases();
         selection();
         largest();
@@ -190,7 +191,7 @@ class RestoreJudge {
         if (!file_.dumped || target_.payloads.newest <= redis::last_common_type) return false;
         const redis::NodeView* master = state_.view_of(state_.masters.agreed);
         const std::optional<redis::Release> writer = writer_of(file_.facts.notes);
-        return master != nullptr && writer && !is_same_or_later({master->server, master->version}, *writer);
+        return master != nullptr && writer && !redis::is_same_or_later({master->server, master->version}, *writer);
     }
 
     void unknown_types() {
@@ -218,6 +219,24 @@ class RestoreJudge {
              "workers get them with XAUTOCLAIM");
         warn(file_.types.with_producers, "the IDs by which XADD IDMP detects duplicates are left out",
              "do not let producers repeat their last entries");
+    }
+
+    // DUMP has only the value. Whatever else a key has, redisctl must know to copy it.
+    void key_attributes() {
+        constexpr const char* wanted = "keys keep their attributes";
+        const SurveyedKeys& blessed = file_.types.blessed;
+        if (!target_.why_no_blessing.empty())
+            add("key-attributes", Verdict::warn,
+                fmt::format("BLESS is left out, so {} (first: {}) can be evicted: {}", counted(blessed.count, "key"),
+                            blessed.first, target_.why_no_blessing),
+                wanted, "restore to Redis 8.12 or later, as a user who may run BLESS SET and EVAL");
+        const std::optional<redis::Release> writer = writer_of(file_.facts.notes);
+        if (file_.dumped && writer && !redis::rdb_version_of(*writer))
+            add("key-attributes", Verdict::warn,
+                fmt::format("redisctl does not know the file's release{}: it copies values, expiry times and BLESS "
+                            "flags, and leaves out any other attribute of a key",
+                            saved_by()),
+                wanted, "to keep everything, use a newer redisctl, or start a server from the file");
     }
 
     static std::string with_cause(const Error& error) {

@@ -4,6 +4,8 @@
 #include "base/text.h"
 #include "redis/dump_payload.h"
 #include "redis/info_fields.h"
+#include "redis/rdb_types.h"
+#include "redis/rdb_version.h"
 #include "redis/reply_error.h"
 #include "restore/load_aof.h"
 #include "storage/storage.h"
@@ -34,7 +36,9 @@ class KeyDumper {
         : pipeline_(context.pipeline(node, {Deadline::never(), Millis(60'000)})), file_(file), format_(format) {}
 
     Result<void> run() {
-        TRY_ASSIGN(const auto replies, ask({{"FUNCTION", "LIST", "WITHCODE"}, {"INFO", "keyspace"}}));
+        TRY_ASSIGN(const auto replies,
+                   ask({{"FUNCTION", "LIST", "WITHCODE"}, {"INFO", "keyspace"}, {"INFO", "stats"}}));
+        has_blessed_keys_ = redis::count_of(redis::parse_info(replies[2].text), "blessed_keys") > 0;
         for (const redis::Value& library : replies[0].elements)
             for (size_t i = 0; i + 1 < library.elements.size(); i += 2)
                 if (library.elements[i].text == "library_code")
@@ -63,8 +67,17 @@ class KeyDumper {
         return replies;
     }
 
+    // A list for each key; empty unless it is blessed.
+    Result<std::vector<redis::Value>> flags_of(const std::vector<redis::Value>& keys) {
+        if (!has_blessed_keys_) return std::vector<redis::Value>(keys.size());
+        // The error for a key that is gone has no elements either.
+        for (const redis::Value& key : keys) TRY(pipeline_->put(redis::encode({"BLESS", "GET", key.text})));
+        return pipeline_->take(keys.size());
+    }
+
     // SCAN may return a key twice, so each is deleted after its dump.
     Result<void> dump(const std::vector<redis::Value>& keys) {
+        TRY_ASSIGN(const auto flags, flags_of(keys));
         std::vector<redis::Request> requests;
         for (const redis::Value& key : keys)
             for (const char* command : {"PEXPIRETIME", "DUMP", "UNLINK"}) requests.push_back({command, key.text});
@@ -79,6 +92,7 @@ class KeyDumper {
                 bytes += '\xfc';
                 for (int shift = 0; shift < 64; shift += 8) bytes += static_cast<char>(expires_at >> shift);
             }
+            if (!flags[i].elements.empty()) bytes += static_cast<char>(redis::blessed_opcode);
             bytes += '\0' + rdb_string(keys[i].text) + rdb_string(payload.substr(0, size));
         }
         return file_.write(bytes);
@@ -87,6 +101,7 @@ class KeyDumper {
     const std::unique_ptr<fleet::Pipeline> pipeline_;
     storage::Upload& file_;
     int& format_;
+    bool has_blessed_keys_ = false;
 };
 
 }  // namespace
@@ -123,6 +138,8 @@ Result<void> DumpReader::value(std::string_view bytes) {
     head_left_ -= of_head;
     if (of_head > 0 && head_left_ == 0) {
         key_.type = static_cast<uint8_t>(bytes[of_head - 1]);
+        if (format_ >= redis::first_valkey_format && key_.type > redis::rdb_type::valkey_expiring_hash)
+            key_.unknown_type = std::exchange(key_.type, redis::rdb_type::unknown);
         TRY(next_.key(key_));
     }
     return of_head < bytes.size() ? next_.value(bytes.substr(of_head)) : Result<void>{};

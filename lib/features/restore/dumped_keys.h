@@ -26,7 +26,8 @@ Result<DumpedKeys> dump_keys(Context& context, const std::string& rdb, const red
 // Reads the RDB of a DumpedKeys as if it had the original values.
 class DumpReader final : public redis::RdbVisitor {
   public:
-    explicit DumpReader(redis::RdbVisitor& next) : next_(next) {}
+    // `format`: DumpedKeys::format.
+    DumpReader(redis::RdbVisitor& next, int format) : next_(next), format_(format) {}
 
     Result<void> key(const redis::RdbKey& key) override;
     Result<void> value(std::string_view bytes) override;
@@ -36,6 +37,7 @@ class DumpReader final : public redis::RdbVisitor {
 
   private:
     redis::RdbVisitor& next_;
+    const int format_;
     redis::RdbKey key_;
     size_t head_left_ = 0;  // of the string's length and the dump's type
 };

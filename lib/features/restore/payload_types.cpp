@@ -9,7 +9,7 @@ namespace redisctl {
 
 namespace {
 
-constexpr int redis_field_expiry_format = 12, last_redis_format = 79, first_valkey_format = 80;
+constexpr int redis_field_expiry_format = 12, last_redis_format = redis::first_valkey_format - 1;
 
 class TypeSupport {
   public:
@@ -27,12 +27,12 @@ class TypeSupport {
         return std::nullopt;
     }
 
-    int field_expiry_format() const { return is_valkey_ ? first_valkey_format : redis_field_expiry_format; }
+    int field_expiry_format() const { return is_valkey_ ? redis::first_valkey_format : redis_field_expiry_format; }
 
     // Valkey accepts any format with `rdb-version-check relaxed`, and its own formats are higher than those of Redis.
     bool lacks(uint8_t type, int file_format) const {
-        const bool is_from_redis = file_format < first_valkey_format;
-        return is_valkey_ && type > redis::last_common_type && (is_from_redis || format_ < first_valkey_format);
+        const bool is_from_redis = file_format < redis::first_valkey_format;
+        return is_valkey_ && type > redis::last_common_type && (is_from_redis || format_ < redis::first_valkey_format);
     }
 
   private:

@@ -53,15 +53,16 @@ bool removes_data(const std::string& name, const CommandWords& words) {
                                "DROP", "CLEAR", "FORGET"});
 }
 
-// The absolute time that the command sets for its key or fields, in milliseconds.
+// The absolute time that the command sets for its key, fields or members, in milliseconds.
 std::optional<int64_t> expiry_set_by(const std::string& name, const CommandWords& words) {
     if (words.size() < 3) return std::nullopt;
-    if (name == "PEXPIREAT" || name == "HPEXPIREAT") return parse_int(words[2]);
+    if (name.ends_with("PEXPIREAT")) return parse_int(words[2]);
     if (name == "EXPIREAT") return parse_int(std::string(words[2]) + "000");
-    if (name != "SET" && name != "HSETEX" && name != "RESTORE") return std::nullopt;
-    for (size_t i = name == "HSETEX" ? 2 : 3; i < words.size(); i++) {
-        const std::string option = upper(words[i].substr(0, 7));
-        if (option == "FIELDS") break;
+    const bool adds_elements = name == "HSETEX" || name == "SADDEX";
+    if (name != "SET" && name != "RESTORE" && !adds_elements) return std::nullopt;
+    for (size_t i = adds_elements ? 2 : 3; i < words.size(); i++) {
+        const std::string option = upper(words[i].substr(0, 8));
+        if (option == "FIELDS" || option == "MEMBERS") break;
         if (option == "PXAT" && i + 1 < words.size()) return parse_int(words[i + 1]);
         if (option == "ABSTTL" && words[2] != "0") return parse_int(words[2]);
     }

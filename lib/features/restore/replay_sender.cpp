@@ -53,6 +53,7 @@ Result<void> ReplaySender::key(const redis::RdbKey& key) {
         return leave_out(&LeftOut::existing);
     }
     key_ = key;
+    key_.is_blessed = key.is_blessed && task_.target->why_no_blessing.empty();
     if (!task_.prefix.empty()) key_.name.insert(0, task_.prefix);
     if (selected_ != key.database) {
         selected_ = key.database;
@@ -66,7 +67,9 @@ Result<void> ReplaySender::begin_value(uint64_t place) {
     const auto large = task_.file->large.find(place);
     const bool is_large = large != task_.file->large.end();
     const bool can_split = is_large && large->second.cost.piece;
-    is_staged_ = task_.target->stages && (can_split || task_.target->overlap.replaced.contains(place));
+    // BLESS after a plain RESTORE would also change a key that exists and is kept.
+    is_staged_ =
+        task_.target->stages && (can_split || key_.is_blessed || task_.target->overlap.replaced.contains(place));
     if (is_staged_) {
         redis::append_request(window_.out(), {"UNLINK", staging_});
         TRY(end_preparation("UNLINK"));
@@ -180,8 +183,9 @@ void ReplaySender::begin_restore(uint64_t length) {
     redis::append_word(out, is_staged_ ? staging_ : key_.name);
     redis::append_word(out, expires ? std::to_string(*key_.expires_at_ms) : "0");
     redis::append_header(out, '$', 1 + length + redis::DumpPayload::footer_size);
-    out += static_cast<char>(key_.type);
-    payload_.emplace(key_.type);
+    const uint8_t type = key_.unknown_type.value_or(key_.type);
+    out += static_cast<char>(type);
+    payload_.emplace(type);
 }
 
 Result<void> ReplaySender::end_restore() {

@@ -173,12 +173,19 @@ Result<void> Restore::examine_keys() {
     } else if (!target.keys.empty() && overwrites && (may_have_large_key || target.memory.is_limited())) {
         TRY_ASSIGN(target.overlap, find_replaced_keys(context_, *master_, *file_));
     }
-    if (file_->large.empty() && target.overlap.replaced.empty()) return {};
-    target.liveness_limit = read_liveness_stall_limit(context_, seen_->state(), *master_);
+    const bool replaces_large_key = !target.overlap.replaced.empty();
+    if (!file_->large.empty() || replaces_large_key)
+        target.liveness_limit = read_liveness_stall_limit(context_, seen_->state(), *master_);
+    bool blesses = false;
+    if (file_->types.blessed.count > 0) {
+        TRY_ASSIGN(target.why_no_blessing, why_no_blessing(context_, *master_));
+        blesses = target.why_no_blessing.empty();
+    }
     const auto can_split = [](const auto& large) { return large.second.cost.piece.has_value(); };
-    if (std::ranges::none_of(file_->large, can_split) && target.overlap.replaced.empty()) return {};
+    if (std::ranges::none_of(file_->large, can_split) && !replaces_large_key && !blesses) return {};
     TRY_ASSIGN(target.why_no_staging, why_no_staging(context_, *master_, *file_));
     target.stages = target.why_no_staging.empty();
+    if (blesses) target.why_no_blessing = target.why_no_staging;
     return {};
 }
 

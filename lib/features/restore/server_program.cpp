@@ -6,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include <array>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -23,13 +22,6 @@ constexpr size_t longest_answer = 64 << 10;
 Error no_server(std::string message, std::string cause) {
     return {ErrorCode::refused, std::move(message), std::move(cause),
             "install redis-server or valkey-server, or specify one: --server PATH", "NO_SERVER"};
-}
-
-std::array<int64_t, 2> major_and_minor(std::string_view version) {
-    std::array<int64_t, 2> numbers{};
-    const std::vector<std::string_view> parts = split(version, '.');
-    for (size_t i = 0; i < numbers.size() && i < parts.size(); i++) numbers[i] = parse_int(parts[i]).value_or(0);
-    return numbers;
 }
 
 Result<ServerProgram> ask(const std::string& path) {
@@ -61,9 +53,11 @@ std::vector<std::string> programs_in_path(const Environment& environment, const 
     return paths;
 }
 
+// An older release may share the RDB format, but lack the AOF's commands.
 bool loads_files_of(const ServerProgram& program, const redis::Release& writer) {
     const redis::Release reader{program.product, program.version};
-    return reader.server == writer.server ? is_same_or_later(reader, writer) : redis::can_load(reader, writer) == true;
+    if (reader.server == writer.server) return redis::is_same_or_later(reader, writer);
+    return redis::can_load(reader, writer) == true;
 }
 
 }  // namespace
@@ -73,10 +67,6 @@ std::optional<redis::Release> writer_of(const std::map<std::string, std::string>
     if (notes.contains("valkey-ver")) return redis::Release{"valkey", notes.at("valkey-ver")};
     if (notes.contains("redis-ver")) return redis::Release{"redis", notes.at("redis-ver")};
     return std::nullopt;
-}
-
-bool is_same_or_later(const redis::Release& release, const redis::Release& than) {
-    return release.server == than.server && major_and_minor(release.version) >= major_and_minor(than.version);
 }
 
 Result<ServerProgram> find_server_program(const Environment& environment, const std::string& given,

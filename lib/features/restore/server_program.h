@@ -20,8 +20,6 @@ struct ServerProgram {
 
 // The release that saved an RDB with these notes. The result points into them.
 std::optional<redis::Release> writer_of(const std::map<std::string, std::string>& notes);
-// Of the same product, by the minor version.
-bool is_same_or_later(const redis::Release& release, const redis::Release& than);
 
 // `given`: a path, or a name to look for in PATH; empty: redis-server or valkey-server. Returns the first in PATH that
 // can load a base with these notes, preferably of the same product; otherwise the first at all.

@@ -23,6 +23,7 @@ if length == 0 then return 2 end
 if ARGV[3] == 'replace' then redis.call('UNLINK', KEYS[2]) end
 if redis.call('RENAMENX', KEYS[1], KEYS[2]) == 0 then redis.call('UNLINK', KEYS[1]) return 0 end
 if ARGV[4] ~= '0' then redis.call('PEXPIREAT', KEYS[2], ARGV[4]) end
+if ARGV[5] == '1' then redis.call('BLESS', 'SET', KEYS[2], 'NO-EVICT') end
 return 1)lua";
 
 std::vector<redis::Request> staging_requests(const RestoreFile& file) {
@@ -43,13 +44,12 @@ std::vector<redis::Request> staging_requests(const RestoreFile& file) {
     return {requests.begin(), requests.end()};
 }
 
-}  // namespace
-
 // A server checks a command when it queues it. Closing the connection discards the transaction.
-Result<std::string> why_no_staging(Context& context, const fleet::Node& master, const RestoreFile& file) {
+Result<std::string> first_refusal(Context& context, const fleet::Node& master,
+                                  const std::vector<redis::Request>& tried) {
     const auto pipeline = context.pipeline(master, {Deadline::never(), Millis(10'000)});
     const std::vector<redis::Request> multi{{"MULTI"}};
-    for (const std::vector<redis::Request>& requests : {multi, staging_requests(file)}) {
+    for (const std::vector<redis::Request>& requests : {multi, tried}) {
         for (const redis::Request& request : requests) TRY(pipeline->put(redis::encode(request)));
         TRY_ASSIGN(const std::vector<redis::Value> replies, pipeline->take(requests.size()));
         for (size_t i = 0; i < requests.size(); i++)
@@ -58,12 +58,24 @@ Result<std::string> why_no_staging(Context& context, const fleet::Node& master, 
     return "";
 }
 
+}  // namespace
+
+Result<std::string> why_no_staging(Context& context, const fleet::Node& master, const RestoreFile& file) {
+    return first_refusal(context, master, staging_requests(file));
+}
+
+Result<std::string> why_no_blessing(Context& context, const fleet::Node& master) {
+    return first_refusal(context, master, {{"BLESS", "SET", staging_key(0), "NO-EVICT"}});
+}
+
 void append_publish(std::string& out, const std::string& staging, const redis::RdbKey& key, const StagedLength& length,
                     bool replaces) {
     const std::string least = std::to_string(length.least);
     const std::string expiry = std::to_string(key.expires_at_ms.value_or(0));
     const char* mode = replaces ? "replace" : "keep";
-    redis::append_request(out, {"EVAL", publish_script, "2", staging, key.name, length.command, least, mode, expiry});
+    const char* blesses = key.is_blessed ? "1" : "0";
+    redis::append_request(
+        out, {"EVAL", publish_script, "2", staging, key.name, length.command, least, mode, expiry, blesses});
 }
 
 PieceWriter::PieceWriter(RequestWindow& window, EndRequest end_request, std::string staging, uint8_t type,

@@ -1,5 +1,5 @@
 // Writes a collection in pieces under a temporary name (session/staging_keys.h). A script then verifies its length,
-// and gives it its name and its expiry in one step, so that no reply has to be awaited in between.
+// and gives it its name, its expiry and its BLESS flag in one step, so that no reply has to be awaited in between.
 #pragma once
 
 #include "base/result.h"
@@ -21,6 +21,8 @@ namespace redisctl {
 
 // The command that is denied or disabled; empty if there is none. Changes nothing. Errors: those of the connection.
 Result<std::string> why_no_staging(Context& context, const fleet::Node& master, const RestoreFile& file);
+// The same for BLESS SET.
+Result<std::string> why_no_blessing(Context& context, const fleet::Node& master);
 
 // The replies to append_publish().
 enum class Published : uint8_t { exists, restored, expired, incomplete };

@@ -53,8 +53,9 @@ struct RestoreTarget {
     changes::MemoryBudget memory;
     KeyOverlap overlap;
     std::optional<KeyConflicts> conflicts;  // only if the plan needs them
-    bool stages = false;                    // large keys are written under a temporary name
+    bool stages = false;                    // large and blessed keys are written under a temporary name
     std::string why_no_staging;             // although some keys need it
+    std::string why_no_blessing;            // although some keys are blessed
     std::optional<Millis> liveness_limit;
 };
 

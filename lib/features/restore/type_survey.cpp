@@ -8,6 +8,7 @@ namespace redisctl {
 void TypeSurvey::begin(const redis::RdbKey& key) {
     SurveyedKeys& keys = types_.keys[key.type];
     if (keys.count++ == 0) keys.first = key_text(key.name, key.database);
+    if (key.is_blessed && types_.blessed.count++ == 0) types_.blessed.first = key_text(key.name, key.database);
     if (!redis::is_newer_stream(key.type)) return;
     stream_.emplace(key.type);
     stream_key_ = key_text(key.name, key.database);

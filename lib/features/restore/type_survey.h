@@ -21,6 +21,7 @@ struct FileTypes {
     std::map<uint8_t, SurveyedKeys> keys;
     // Streams of which redis::StreamConverter changes more than the encoding.
     SurveyedKeys with_released_entries, with_producers;
+    SurveyedKeys blessed;
     bool has_unreadable_stream = false;  // then no stream is converted, and a check refuses before the first write
 };
 

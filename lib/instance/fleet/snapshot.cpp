@@ -68,9 +68,6 @@ Result<SnapshotStart> Snapshot::prepare(SnapshotOf what) {
     const Node& node = client_->node();
     if (node.not_running) return fail(*node.not_running);
     std::vector<redis::Request> questions = replication_questions();
-    // Valkey 9 writes the format of before 9 for who does not say this, and gives up at the first hash with a time to
-    // live a field (src/replication.c replconfCommand). Others do not know it.
-    questions.push_back({"REPLCONF", "version", "9.0.0"});
     questions.push_back({"REPLCONF", "ip-address", redis::backup_client_host});
     questions.push_back({"INFO", "keyspace"});
     questions.push_back({"REPLCONF", "capa", "eof"});
@@ -119,6 +116,9 @@ Result<void> Snapshot::stream_commands(const ReplicationClient::Consumer& consum
 Result<SnapshotStart> Snapshot::begin(SnapshotOf what) {
     const Node& node = client_->node();
     TRY_ASSIGN(SnapshotStart start, prepare(what));
+    // From 9.0 on, Valkey writes the format of the version that a replica announces, and gives up at the first key
+    // that does not fit (src/replication.c replicaRdbVersion). Version 7.2 replies with a harmless error.
+    if (start.view.server == "valkey") TRY(client_->ask({{"REPLCONF", "version", start.view.version}}));
     client_->psync("?", -1);
     TRY_ASSIGN(const std::string answer, client_->line());
     if (answer.starts_with('-')) return fail(refused_by_server(node, answer, "PSYNC"));

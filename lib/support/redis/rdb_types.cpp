@@ -15,6 +15,8 @@ std::string describe_type(uint8_t type) {
             return "an array";
         case rdb_type::with_metadata:
             return "a value with a module's metadata";
+        case rdb_type::unknown:
+            return "a value of a type that only Valkey has";
         case first_stream:
         case second_stream:
         case rdb_type::stream:

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace redisctl::redis {
 
@@ -16,7 +17,15 @@ inline constexpr uint8_t idempotent_stream = 26;  // every stream of Redis 8.6
 inline constexpr uint8_t releasing_stream = 27;   // every stream of Redis 8.8
 inline constexpr uint8_t array = 28;
 inline constexpr uint8_t with_metadata = 243;
+// Stands for a type that only Valkey has, whose own number means something else in Redis. No server uses it.
+inline constexpr uint8_t unknown = 255;
 }  // namespace rdb_type
+
+// Begins an RDB that Valkey 9.2 has compressed as a whole (valkey src/compression_stream.h).
+inline constexpr std::string_view compressed_stream_magic = "VCS";
+
+// Precedes a key that is protected from eviction (redis src/rdb.h RDB_OPCODE_KEY_NOEVICT).
+inline constexpr uint8_t blessed_opcode = 241;
 
 inline bool is_newer_stream(uint8_t type) {
     return type == rdb_type::idempotent_stream || type == rdb_type::releasing_stream;

@@ -19,11 +19,13 @@ struct RdbKey {
     // What its server knew of its use, where it evicts by that.
     std::optional<uint64_t> idle_seconds;
     std::optional<uint8_t> frequency;
+    bool is_blessed = false;                   // BLESS SET … NO-EVICT of Redis 8.12, which no DUMP includes
+    std::optional<uint8_t> unknown_type = {};  // the real first byte, if `type` is rdb_type::unknown
 };
 
 struct RdbValueSize {
-    uint64_t bytes = 0;    // uncompressed
-    uint64_t strings = 0;  // a listpack is one string
+    uint64_t bytes = 0;       // uncompressed
+    uint64_t strings = 0;     // a listpack is one string
     uint64_t stream_ids = 0;  // a pending entry has two: in its group, and in its consumer
 };
 
@@ -32,7 +34,7 @@ class RdbVisitor {
   public:
     virtual ~RdbVisitor() = default;
     virtual Result<void> key(const RdbKey& key) = 0;
-    virtual Result<void> value(std::string_view bytes) = 0;  // of the last key, behind its type; piece by piece
+    virtual Result<void> value(std::string_view bytes) = 0;   // of the last key, behind its type; piece by piece
     virtual void value_size(const RdbValueSize& /*size*/) {}  // just before value_ends()
     virtual Result<void> value_ends() = 0;
     virtual Result<void> function(std::string_view code) = 0;  // of a library

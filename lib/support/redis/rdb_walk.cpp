@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "redis/rdb_shape.h"
+#include "redis/rdb_types.h"
 
 #include <fmt/core.h>
 
@@ -103,6 +104,12 @@ Result<void> Walk::step(Front& front) {
 
 Result<void> Walk::header(Front& front) {
     const std::string_view magic = front.take(header_size);
+    if (magic.starts_with(compressed_stream_magic))
+        return fail({ErrorCode::protocol, "redisctl cannot read this RDB",
+                     "Valkey has compressed it as a whole (rdbcompression lz4 or zstd); this is no sign of damage",
+                     "start valkey-server on a copy of the files, and restore a backup of that server: " +
+                         Hint("backup rdb", "--host", "HOST:PORT"),
+                     "RDB_COMPRESSED"});
     const bool valkey = magic.starts_with("VALKEY");
     const std::optional<int64_t> version = parse_int(magic.substr(valkey ? 6 : 5));
     if ((!valkey && !magic.starts_with("REDIS")) || !version || *version < 1) {
@@ -155,6 +162,10 @@ Result<void> Walk::opcode(Front& front) {
     }
     if (const std::string_view shape = rdb_opcode_shape(code); !shape.empty()) {
         frames_.push_back({shape});
+        return {};
+    }
+    if (code == blessed_opcode && !valkey_) {
+        key_.is_blessed = true;
         return {};
     }
     if (code == key_metadata && !valkey_) {

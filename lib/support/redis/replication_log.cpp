@@ -84,7 +84,7 @@ size_t first_key(const std::string& name, const Args& args) {
     size_t at = 1;
     if (name == "EVAL" || name == "EVALSHA" || name == "FCALL")
         at = args.size() > 2 && args[2] != "0" ? 3 : 0;
-    else if (name == "BITOP" || name == "XGROUP")
+    else if (name == "BITOP" || name == "XGROUP" || name == "BLESS")
         at = 2;
     return at < args.size() ? at : 0;
 }

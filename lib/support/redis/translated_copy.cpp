@@ -59,6 +59,10 @@ std::string key_is(const RdbKey& key, std::string_view what) {
 }  // namespace
 
 Result<void> TranslatedCopy::key(const RdbKey& key) {
+    if (key.is_blessed)
+        return fail(
+            unknown_value(key_is(key, "protected from eviction"), "Valkey has no such protection",
+                          "run BLESS CLEAR KEY NO-EVICT for each key of BLESS SCAN 0 NO-EVICT, then start again"));
     if (is_newer_stream(key.type)) {
         stream_.emplace(key);
         held_[walk_.walked() - 1 - passed_] = static_cast<char>(rdb_type::stream);
