@@ -29,6 +29,7 @@ constexpr Millis exit_poll_interval{50}, master_poll_interval{1'000};
 // environment, which other users cannot read.
 Result<pid_t> start_redis_cli(const std::string& directory, std::vector<std::string> arguments,
                               const std::optional<redis::Login>& login) {
+    ::unsetenv("VALKEYCLI_USER");
     ::unsetenv("VALKEYCLI_AUTH");
     ::unsetenv("REDISCLI_AUTH");
     if (login) ::setenv("REDISCLI_AUTH", std::string(login->password.reveal()).c_str(), 1);

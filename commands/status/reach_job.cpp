@@ -25,13 +25,18 @@ constexpr Millis job_round{10'000}, job_looks_again{300}, job_removed_in{10'000}
 constexpr int64_t job_gone_after_seconds = 15;
 
 // Takes USE HOST PORT for each target. Prints one line per reply, because a termination message holds 4,096 bytes.
+// The client gets the flags of harden/hook_settings.sh, so that the result does not depend on its version.
 constexpr const char* script = R"sh(cli=redis-cli
 command -v $cli >/dev/null || cli=valkey-cli
+flags='--raw --no-auth-warning'
+usage=$($cli --help 2>&1)
+case $usage in *' -2 '*) flags="$flags -2";; esac
+case $usage in *--no-verify-hostname*) flags="$flags --no-verify-hostname";; esac
 ask() {
   host=$1 port=$2 tls=$3 password=$4; shift 4
-  unset REDISCLI_AUTH
-  [ -z "$password" ] || export REDISCLI_AUTH="$password"
-  out=$(printf %s "$CA" | timeout 5 $cli -h "$host" -p "$port" $tls "$@" 3<&0 </dev/null 2>&1)
+  unset REDISCLI_AUTH VALKEYCLI_AUTH VALKEYCLI_USER
+  [ -z "$password" ] || export REDISCLI_AUTH="$password" VALKEYCLI_AUTH="$password"
+  out=$(printf %s "$CA" | timeout 5 $cli -h "$host" -p "$port" $flags $tls "$@" 3<&0 </dev/null 2>&1)
   case $? in 124|143) out="timed out";; esac
   printf %s "$out" | tr '\r\n' '  ' | cut -c1-180
 }

@@ -10,11 +10,14 @@ import tempfile
 import threading
 import unittest
 from pathlib import Path
+from unittest import mock
 
+import later_client
 from asking import PASSWORD, schema_of
 from program import REDISCTL, environment, redisctl
 from real_api import RealApi
 from servers import Authority, Sentinel, Server, eventually, free_port
+from versions import NEWEST_REDIS, program
 from schema import problems
 
 CONTROLLERS = "job-controller,ttl-after-finished-controller,garbage-collector-controller,resourcequota-controller"
@@ -141,6 +144,18 @@ class Reaching(unittest.TestCase):
             self.service("redis-master", "redis-0", endpoint.port)
             found = self.reach({self.name: "127.0.0.1"}, "--tls", *flags, code=1 if expected[1] else 0)
             self.assertEqual((self.verification, found["writes"]["failedAt"]), expected)
+
+    def check_certificates_with_client_in(self, directory: Path) -> None:
+        with mock.patch.dict(os.environ, PATH=f"{directory}:{os.environ['PATH']}"):
+            self.test_certificates_are_verified_with_a_ca()
+
+    def test_a_client_with_other_defaults(self):
+        directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        later_client.install(directory)
+        self.check_certificates_with_client_in(directory)
+
+    def test_the_newest_client(self):
+        self.check_certificates_with_client_in(Path(program(NEWEST_REDIS)[0]).parent)
 
     def add_to_shop(self, kind: str, spec: dict) -> None:
         API.apply({"apiVersion": "v1", "kind": kind, "metadata": {"name": "checkout", "namespace": self.shop}, "spec": spec})

@@ -80,6 +80,31 @@ class Safeguards(Switching):
             change = self.finished(self.upgrade(image, "--override", "backup"), 6, "refused")
             self.assert_says(change, "CHECK_FAILED", "rdb-version", hint="redisctl migrate start")
 
+    def deploy_start_hook(self, *settings: str) -> None:
+        hook = {"exec": {"command": ["sh", "-c", "", "redisctl-start-hook", f"service={NAME}-master", *settings]}}
+        for name in FIRST, SECOND, THIRD:
+            self.cluster.change("pods", name, lambda pod: pod["spec"]["containers"][0].update(lifecycle={"postStart": hook}))
+
+    def hook_verdicts(self, image: str) -> list[str]:
+        output = self.upgrade(image, "--override", "backup", "--dry-run").finish().out
+        checks = json.loads(output.splitlines()[0])["checks"]
+        return [check["verdict"] for check in checks if check["name"] == "hooks"]
+
+    def hook_findings(self) -> list[dict]:
+        findings = self.start("doctor", *self.target).finish().document["findings"]
+        return [finding for finding in findings if finding["code"] == "HOOKS_OUTDATED"]
+
+    def test_older_hooks_with_tls_are_reported_before_the_image_changes(self):
+        self.deploy_start_hook("version=4", "cli_options=--tls --cacert /ca.crt")
+        [finding] = self.hook_findings()
+        self.assertIn("redisctl harden", finding["hint"])
+        for image, expected in (("redis:8.12.2", ["block"]), ("redis:8-alpine", ["block"]), ("redis:latest", ["warn"]),
+                                ("redis:8.10.5", []), ("redis:7-alpine", []), ("valkey/valkey:9.2", [])):
+            self.assertEqual(self.hook_verdicts(image), expected, image)
+        for settings in ("version=4",), ("version=5", "cli_options=--tls"):
+            self.deploy_start_hook(*settings)
+            self.assertEqual((self.hook_findings(), self.hook_verdicts("redis:8.12.2")), ([], []))
+
     def test_a_newer_version_stops_it_before_the_master_moves(self):
         versions.program("8.0")
         self.assert_says(self.finished(self.upgrade("redis:newer"), 9, "incomplete"), "IRREVERSIBLE", "backup", hint="--override backup")

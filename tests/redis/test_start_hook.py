@@ -7,12 +7,14 @@ import subprocess
 import time
 import unittest
 
+import later_client
 from hooked_pods import AOF, HOOK, PASSWORD, PORT, RDB, SERVICE, Pod, Release
 from program import redisctl
 from resp import ReplyError
 from servers import Authority, Server, eventually
+from versions import NEWEST_REDIS, NEWEST_VALKEY
 
-VERSIONS = ("6.2", "7.4", "8.0", "8.8", "valkey-8.1", "valkey-9")
+VERSIONS = ("6.2", "7.4", "8.0", "8.8", "valkey-8.1", "valkey-9", NEWEST_REDIS, NEWEST_VALKEY)
 
 
 class Hooked(unittest.TestCase):
@@ -58,6 +60,20 @@ class Versions(Hooked):
         self.started(*AOF, version=version)
         keys = self.crash_with_older_files()
         self.check_master(self.master.run(), keys)
+
+    def test_a_client_with_other_defaults(self):
+        self.release = self.enterContext(Release(*RDB, tls=self.enterContext(Authority())))
+        later_client.install(self.release.folder / "bin")
+        self.release.environment |= {"VALKEYCLI_USER": "application", "VALKEYCLI_AUTH": "of-the-application"}
+        self.master, self.first, self.second = self.release.start()
+        self.release.write(self.master, "old")
+        keys = self.crash_with_older_files()
+        self.check_master(self.master.run(), keys)
+        self.first.start_script(HOOK.with_name("stop_hook.sh")).communicate(timeout=60)
+        self.assertTrue((self.first.folder / "redisctl" / "was-replica").exists())
+        probe = self.first.start_script(HOOK.with_name("hook_probe.sh"), peer=self.second.host)
+        results = dict(line.split(maxsplit=1) for line in probe.communicate(timeout=60)[0].decode().splitlines())
+        self.assertEqual(results, dict.fromkeys(("programs", "volume", "login", "service", "peer"), "ok"))
 
 
 for each in VERSIONS:

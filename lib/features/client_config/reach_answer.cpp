@@ -23,6 +23,8 @@ Reached judge_role(std::string_view use, std::string_view said) {
     const std::array steps{
         Step{"client", "cli: not found", "the image has neither redis-cli nor valkey-cli",
              "specify an image that has one of them: --image redis:7"},
+        Step{"client", "Unrecognized option", "the image's redis-cli is too old, or has no TLS",
+             "specify another image: --image redis:7"},
         Step{"name", "Name or service not known", "the host name is not in DNS", services},
         Step{"name", "Name does not resolve", "the host name is not in DNS", services},
         Step{"name", "No address associated", "the host name has no DNS address, because no pod is ready", services},

@@ -7,7 +7,6 @@
 peer=''
 read_settings "$@" 2>/dev/null
 
-cli=$(command -v redis-cli || command -v valkey-cli)
 missing=''
 for tool in "${cli:-redis-cli}" cat date df du ln mkdir mv rm sed sleep tr uname; do
   command -v "$tool" >/dev/null || missing="$missing $tool"
@@ -19,7 +18,7 @@ if [ -w "$dir" ]; then echo "volume ok"; else echo "volume $dir is not writable"
 # try SUBJECT HOST PORT
 try() {
   # shellcheck disable=SC2086
-  reply=$("$cli" -h "$2" -p "$3" $cli_options info server 2>&1)
+  reply=$("$cli" -h "$2" -p "$3" $cli_flags $cli_options info server 2>&1)
   case $reply in *run_id:*) reply=ok ;; esac
   echo "$1 $reply" | sed -n 1p
 }

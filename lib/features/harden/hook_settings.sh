@@ -7,6 +7,7 @@ host=127.0.0.1 port=6379
 password_variable='' cli_options=''
 config='' # the server's configuration files, unless its flags override them
 dir=/data files='dump.rdb appendonly.aof appendonlydir'
+cli=$(command -v redis-cli || command -v valkey-cli)
 
 # use_tls CERTIFICATE KEY [AUTHORITY]: the server's certificate is also the client's.
 use_tls() { cli_options="--tls --cert $1 --key $2${3:+ --cacert $3}"; }
@@ -64,7 +65,19 @@ read_password() {
   [ -n "$password_variable" ] || return 0
   eval "password=\$$password_variable password_file=\$${password_variable}_FILE"
   [ -z "$password_file" ] || password=$(cat "$password_file")
-  [ -z "$password" ] || export REDISCLI_AUTH="$password"
+  [ -n "$password" ] || return 0
+  # valkey-cli prefers its own variables, and this password is the default user's.
+  export REDISCLI_AUTH="$password" VALKEYCLI_AUTH="$password"
+  unset VALKEYCLI_USER
+}
+
+# The client's defaults change between releases, and an unknown flag is an error.
+# A certificate need not have the names that the hooks dial, such as 127.0.0.1.
+choose_client_flags() {
+  cli_flags='--raw --no-auth-warning'
+  usage=$("$cli" --help 2>&1)
+  case $usage in *' -2 '*) cli_flags="$cli_flags -2" ;; esac
+  case $usage in *--no-verify-hostname*) cli_flags="$cli_flags --no-verify-hostname" ;; esac
 }
 
 # read_settings NAME=VALUE... [-- ...]
@@ -77,5 +90,6 @@ read_settings() {
   [ -z "$password_variable" ] || read_variables
   read_service_port
   read_password
+  choose_client_flags
 }
 

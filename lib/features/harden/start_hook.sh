@@ -28,8 +28,8 @@ log() {
 # shellcheck disable=SC2086
 run_client() {
   case $3 in
-    multi*) echo "$3" | "$cli" -h "$1" -p "$2" $cli_options 2>&1 & ;;
-    *) "$cli" -h "$1" -p "$2" $cli_options $3 2>&1 & ;;
+    multi*) echo "$3" | "$cli" -h "$1" -p "$2" $cli_flags $cli_options 2>&1 & ;;
+    *) "$cli" -h "$1" -p "$2" $cli_flags $cli_options $3 2>&1 & ;;
   esac
 }
 
@@ -239,7 +239,8 @@ finish() {
 announce_last_write() {
   [ -z "$announcer" ] && [ "$aof" = 1 ] || return 0
   # shellcheck disable=SC2086
-  "$cli" -h "$host" -p "$port" $cli_options -r -1 -i 1 client setname "redisctl-last-write:$last_write" &
+  "$cli" -h "$host" -p "$port" $cli_flags $cli_options -r -1 -i 1 \
+    client setname "redisctl-last-write:$last_write" &
   announcer=$!
 }
 
@@ -651,7 +652,6 @@ main() {
 }
 
 # A failed hook stops the rollout, and `kubectl describe pod` shows its message.
-cli=$(command -v redis-cli || command -v valkey-cli)
 for tool in "${cli:-redis-cli}" cat date ln mkdir mv rm sed sleep tr uname; do
   command -v "$tool" >/dev/null || { echo "redisctl start hook: the image has no $tool" >&2 && exit 1; }
 done

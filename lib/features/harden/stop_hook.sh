@@ -15,7 +15,7 @@ log() {
 # reply_has HOST PORT COMMAND PATTERN
 reply_has() {
   # shellcheck disable=SC2086
-  [ -n "$("$cli" -h "$1" -p "$2" $cli_options $3 | tr -d '\r' | sed -n "/$4/p")" ]
+  [ -n "$("$cli" -h "$1" -p "$2" $cli_flags $cli_options $3 | tr -d '\r' | sed -n "/$4/p")" ]
 }
 
 is_master() { reply_has "$host" "$port" 'info replication' '^role:master$'; }
@@ -85,7 +85,6 @@ hold() {
 
 main() {
   read_settings "$@"
-  cli=$(command -v redis-cli || command -v valkey-cli)
   true >"$dir/redisctl/stop-hook.log"
   sleep "$timeout" &
   timer=$!

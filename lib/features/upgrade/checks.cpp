@@ -1,5 +1,6 @@
 #include "upgrade/checks.h"
 
+#include "base/text.h"
 #include "checks/check_names.h"
 #include "checks/drain_checks.h"
 #include "checks/instance_checks.h"
@@ -8,6 +9,7 @@
 #include "model/home.h"
 #include "model/system.h"
 #include "redis/rdb_version.h"
+#include "rules/hook_client.h"
 #include "upgrade/safeguards.h"
 #include "upgrade/spotahome_rollout.h"
 
@@ -20,6 +22,8 @@ namespace redisctl {
 namespace {
 
 using changes::Check;
+
+constexpr const char* hooks_check = "hooks";
 
 // The release that is known to have run with the set's target image.
 std::optional<redis::Release> release_of(const UpgradedSet& set, const std::optional<UpgradeRecord>& record) {
@@ -179,11 +183,42 @@ void check_rdb_versions(const UpgradeQuestion& question, std::vector<Check>& che
     }
 }
 
+// nullopt if the image's name does not tell. A tag such as "8" stands for the latest release of that major version.
+std::optional<bool> verifies_names(const std::string& image) {
+    const std::optional<redis::Release> tag = release_in_tag(image);
+    if (!tag) return std::nullopt;
+    const std::string version = fmt::format("{}.99", tag->version);
+    return redis::is_same_or_later({tag->server, version}, rules::first_to_verify_names);
+}
+
+// The certificate may have the names that the hooks dial, so the check can be overridden.
+void check_hooks(const UpgradeQuestion& question, std::vector<Check>& checks) {
+    const std::vector<std::string> pods = rules::pods_with_name_dependent_hooks(question.state);
+    if (pods.empty()) return;
+    for (const UpgradedSet& set : question.sets) {
+        const auto gets_image = [&](const kube::Pod* pod) {
+            return set_of(*pod) == set.rollout.set.meta.name && image_of(question.sets, *pod) != set.image;
+        };
+        const std::optional<bool> verifies = verifies_names(set.image);
+        if (verifies == false || std::ranges::none_of(question.state.pods, gets_image)) continue;
+        checks.push_back({.name = hooks_check,
+                          .verdict = verifies ? changes::Verdict::block : changes::Verdict::warn,
+                          .node = set.rollout.set.meta.name,
+                          .value = fmt::format("{}: with Redis {} or later, the hooks may reject the TLS certificate",
+                                               some_of(pods), rules::first_to_verify_names.version),
+                          .limit = "hooks that work in the new image, because no pod becomes the master without them",
+                          .hint = "first print and deploy the values again: " + Hint("harden"),
+                          .overridable = true});
+        return;
+    }
+}
+
 }  // namespace
 
 const std::vector<std::string_view>& overridable_upgrade_checks() {
-    static const std::vector<std::string_view> names{findings_check, "rdb-version", backup_check,
-                                                     drain::check_names::remaining_replicas, operator_check_name};
+    static const std::vector<std::string_view> names{
+        findings_check,     "rdb-version", backup_check, hooks_check, drain::check_names::remaining_replicas,
+        operator_check_name};
     return names;
 }
 
@@ -210,6 +245,7 @@ std::vector<Check> upgrade_checks(const UpgradeQuestion& question) {
     check_sets_settled(question, checks);
     if (question.named) question.named->add_checks(question.state, question.sets, checks);
     check_rdb_versions(question, checks);
+    check_hooks(question, checks);
     failover::check_lock(question.state, checks);
     std::vector<kube::Review> reviews = question.state.kubernetes->reviews;
     reviews.insert(reviews.begin(), question.reviews.begin(), question.reviews.end());

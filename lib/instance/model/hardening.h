@@ -17,10 +17,10 @@
 namespace redisctl::model {
 
 // Of harden/start_hook.sh.
-inline constexpr int64_t start_hook_version = 4;
+inline constexpr int64_t start_hook_version = 5;
 inline constexpr int64_t default_start_hook_timeout = 30;  // seconds
 // Of harden/stop_hook.sh.
-inline constexpr int64_t stop_hook_version = 2;
+inline constexpr int64_t stop_hook_version = 3;
 
 // On the master Services after `harden --apply`.
 inline constexpr const char* prepared_annotation = kube::hardening_annotation;

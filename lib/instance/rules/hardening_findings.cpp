@@ -7,6 +7,7 @@
 #include "model/hardening.h"
 #include "model/hook_scripts.h"
 #include "model/services.h"
+#include "rules/hook_client.h"
 #include "rules/pod_scripts.h"
 
 #include <fmt/format.h>
@@ -295,6 +296,7 @@ void find_about_hardening(Findings& out, const InstanceState& state) {
     if (const std::optional<model::PodHook> hook = model::first_start_hook(state)) {
         find_hooks_without_flags(out, state);
         find_about_hooked_pods(out, state);
+        find_name_dependent_hooks(out, state);
         find_about_master_service(out, state, *hook);
         return find_about_headless_service(out, state, *hook);
     }

@@ -310,6 +310,12 @@ std::vector<FindingCode> instance_finding_codes() {
          "only a part of what `harden` prints is deployed, so a restart or a sync can still undo a failover",
          "take the step that the hint names; `harden` lists them all",
          {"redisctl harden", "redisctl harden --apply"}},
+        {"HOOKS_OUTDATED",
+         warning,
+         "a hardened TLS release has the hooks of an older redisctl, which may promote no pod in an image of Redis 8.12 "
+         "or later",
+         "print and deploy the values again before you change the image",
+         {"redisctl harden"}},
         {"PROBE_DEPENDS_ON_POD",
          warning,
          "a liveness or readiness probe pings another pod, so a promoted replica is killed or loses its clients while "

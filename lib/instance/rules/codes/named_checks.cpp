@@ -91,6 +91,7 @@ std::span<const NamedCheck> named_checks() {
 
         {"backup", "upgrade,drill", "there is no recent backup"},
         {"findings", "restart,upgrade", "the instance has findings that make a rollout unsafe"},
+        {"hooks", "upgrade", "the deployed hooks of `harden` may fail with the new image's `redis-cli`"},
         {"operator", "restart,upgrade,scale", "the instance's operator is not working, or would revert the change"},
         {"rdb-version", "upgrade", "the new version may be unable to load the current data"},
 
