@@ -11,7 +11,7 @@ from pathlib import Path
 from asking import PASSWORD, Asking, said
 from program import REDISCTL, environment
 from servers import Server
-from versions import INSTALLED
+from versions import INSTALLED, NEWEST_REDIS, NEWEST_VALKEY
 
 OTHER = "pa55-of-another"
 # What a server makes of its own start: where it stands, and what it is started with.
@@ -76,11 +76,11 @@ class Settings(Backup):
 
         return self.enterContext(Same(version=version, password=password))
 
-    def same(self, version: str):
+    def same(self, version: str, *more: str):
         options = ["save 3600 1 300 100", "maxmemory 64mb", "maxmemory-policy allkeys-lru", "client-output-buffer-limit replica 1mb 2mb 30",
                    'notify-keyspace-events "KEA"', "appendonly yes", "hash-max-ziplist-entries 77", 'syslog-ident "a \\"b\\" \\\\ \\x09c"',
                    "user ann on nopass ~a:* +get", "repl-backlog-size 2mb"]
-        with Server(*options, version=version) as server:
+        with Server(*options, *more, version=version) as server:
             item = self.item("--host", server.address)
             part = self.only(item["parts"])
             self.assertEqual((part["kind"], part["name"], part["encrypted"], item["missing"], item["file"]), ("config", server.address, False, [], None))
@@ -96,6 +96,12 @@ class Settings(Backup):
 
     def test_7_0_starts_with_it(self):
         self.same(INSTALLED)
+
+    def test_the_newest_redis_starts_with_it(self):
+        self.same(NEWEST_REDIS)
+
+    def test_the_newest_valkey_starts_with_it_and_has_its_roles(self):
+        self.same(NEWEST_VALKEY, "role reader ~r:* +@read (~s:* +set)", "user bob on nopass role=reader")
 
     def test_8_0_starts_with_it(self):
         self.same("8.0")

@@ -92,3 +92,15 @@ TEST_CASE("The order of an ACL user's passwords and patterns does not matter") {
         CHECK(parsed() == first);
     }
 }
+
+TEST_CASE("A role is no user, and its users have its permissions") {
+    Value list{Value::Type::array, {}, 0, {}};
+    for (const char* line : {"role shop resetchannels -@all +set", "role reader ~* resetchannels -@all +get",
+                             "user shop on nopass resetchannels -@all role=reader"})
+        list.elements.push_back({Value::Type::string, line, 0, {}});
+    const redis::AclUsers users = *redis::read_acl_users(list);
+    REQUIRE(users.size() == 1);
+    CHECK(users.at("shop").enabled);
+    CHECK(users.at("shop").lacks("get", {"@read"}, {.keys = {"~a"}}).empty());
+    CHECK(users.at("shop").lacks("set", {"@write"}) == Rules{"+set"});
+}

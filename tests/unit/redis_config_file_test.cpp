@@ -45,6 +45,15 @@ TEST_CASE("passwords become comments, and what has none stays") {
           "user default on nopass ~* +@all\nuser ann on #0123 >pa55 ~a:* +get\n");
 }
 
+TEST_CASE("an empty value with which a server would not start is left out") {
+    CHECK(config_file({{"preload-file", ""}, {"logfile", ""}}, {}, Passwords::kept) == "logfile \"\"\n");
+}
+
+TEST_CASE("roles are kept with their users") {
+    CHECK(config_file({}, {"role reader ~* +get", "user ann on nopass role=reader"}, Passwords::left_out) ==
+          "role reader ~* +get\nuser ann on nopass role=reader\n");
+}
+
 TEST_CASE("users of an ACL file are comments") {
     CHECK(config_file({{"aclfile", "/etc/users.acl"}}, {"user ann on nopass"}, Passwords::kept) ==
           "aclfile /etc/users.acl\n# user ann on nopass\n");
@@ -53,7 +62,7 @@ TEST_CASE("users of an ACL file are comments") {
 TEST_CASE("what a server says cannot become a directive of its own") {
     CHECK(config_file({{"a\nloadmodule", "/evil.so"}, {"dir", "/x\nloadmodule /evil.so"}},
                       {"loadmodule /evil.so", "user a on\nloadmodule /evil.so"}, Passwords::kept) ==
-          "dir \"/x\\x0aloadmodule /evil.so\"\nuser a \"on\\x0aloadmodule\" /evil.so\n");
+          "dir \"/x\\x0aloadmodule /evil.so\"\n# loadmodule /evil.so\nuser a \"on\\x0aloadmodule\" /evil.so\n");
 }
 
 TEST_CASE("Any bytes in a value survive a redis.conf, and add no directive") {

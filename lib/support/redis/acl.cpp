@@ -38,6 +38,17 @@ AclUser read_acl_rules(std::span<const std::string_view> rules) {
     return user;
 }
 
+// From Valkey 9.2 on, "role=a,b" gives a user the selectors of those roles (src/acl.c ACLSelectorIteratorNext).
+void add_roles(AclUser& user, const AclUsers& roles) {
+    constexpr std::string_view prefix = "role=";
+    for (const std::string_view rule : split(user.rules, ' ')) {
+        if (!rule.starts_with(prefix)) continue;
+        for (const std::string_view name : split(rule.substr(prefix.size()), ','))
+            if (const auto role = roles.find(name); role != roles.end())
+                user.selectors.append_range(role->second.selectors);
+    }
+}
+
 // Whether `granted` permits all that `needed` does, as far as their spelling shows: "~a*" covers "%R~app:*".
 bool covers_pattern(const std::string& granted, const std::string& needed) {
     const size_t own = granted.find_first_of("~&") + 1, other = needed.find_first_of("~&") + 1;
@@ -87,10 +98,14 @@ bool AclUser::operator==(const AclUser& other) const {
 Result<AclUsers> read_acl_users(const Value& reply) {
     if (reply.is_error()) return fail(reply_error(reply, "ACL LIST"));
     TRY_ASSIGN(const auto* lines, reply.as_array());
-    AclUsers users;
-    for (const Value& line : *lines)
-        if (const std::vector<std::string_view> words = split(line.text, ' '); words.size() >= 2)
-            users.emplace(words[1], read_acl_rules(std::span(words).subspan(2)));
+    AclUsers users, roles;
+    for (const Value& line : *lines) {
+        const std::vector<std::string_view> words = split(line.text, ' ');
+        if (words.size() < 2) continue;
+        if (words[0] == "user") users.emplace(words[1], read_acl_rules(std::span(words).subspan(2)));
+        if (words[0] == "role") roles.emplace(words[1], read_acl_rules(std::span(words).subspan(2)));
+    }
+    for (auto& [name, user] : users) add_roles(user, roles);
     return users;
 }
 

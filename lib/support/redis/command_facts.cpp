@@ -21,7 +21,7 @@ constexpr std::pair<Danger, std::string_view> kDangerous[] = {
     {Danger::blocks, "keys save debug client|pause"},
     {Danger::destroys,
      "client|kill client|unpause flushall flushdb swapdb shutdown config|set config|rewrite acl|setuser acl|deluser "
-     "acl|load script|flush script|kill function|flush function|kill function|restore module"}};
+     "acl|setrole acl|delrole acl|load script|flush script|kill function|flush function|kill function|restore module"}};
 
 constexpr std::array<std::string_view, 3> kScripts{"eval", "evalsha", "fcall"};
 
@@ -29,7 +29,8 @@ constexpr std::array<std::string_view, 3> kScripts{"eval", "evalsha", "fcall"};
 // their own, and MEMORY PURGE would pass for a read. Source: src/commands/*.json of Redis 8 and Valkey 9.
 constexpr std::string_view introspection_commands = "command echo info lastsave ping role time";
 constexpr std::pair<std::string_view, std::string_view> reading_subcommands[] = {
-    {"acl", "cat dryrun genpass getuser list log users whoami"},
+    {"acl", "cat digest dryrun genpass getrole getuser list log roles users whoami"},
+    {"bless", "get scan"},
     {"client", "getname getredir id info list trackinginfo"},
     {"cluster",
      "count-failure-reports countkeysinslot getkeysinslot info keyslot links myid myshardid nodes replicas shards "

@@ -17,6 +17,8 @@ namespace {
 constexpr auto kLists = std::to_array<std::string_view>(
     {"bind", "client-output-buffer-limit", "latency-tracking-info-percentiles", "oom-score-adj-values", "rdma-bind",
      "replicaof", "save", "shutdown-on-sigint", "shutdown-on-sigterm", "slaveof"});
+// A server reports these as empty, but does not start with that value (`bind` in 6.0).
+constexpr auto never_empty = std::to_array<std::string_view>({"bind", "preload-file", "replicaof", "slaveof"});
 // 6.0 has it in CONFIG, and not in its file.
 constexpr std::string_view only_in_config = "watchdog-period";
 
@@ -55,12 +57,9 @@ std::string grouped(std::string_view name, std::string_view value, size_t size) 
 }
 
 std::string lines_of(const std::string& name, const std::string& value) {
+    if (value.empty() && std::ranges::contains(never_empty, name)) return {};
     if (std::ranges::find(kLists, name) == kLists.end()) return line_of(name, {value});
-    if (value.empty()) {
-        // It follows nobody; 6.0 takes no empty address, and binds to all without one.
-        const bool nothing = name == "replicaof" || name == "slaveof" || name == "bind";
-        return nothing ? std::string() : line_of(name, {""});
-    }
+    if (value.empty()) return line_of(name, {""});
     if (name == "save") return grouped(name, value, 2);
     if (name == "client-output-buffer-limit") return grouped(name, value, 4);
     return line_of(name, words_of(value));
@@ -82,11 +81,15 @@ std::string user_line(const std::string& user, bool comment, Passwords passwords
     return (comment || hide ? "# " : "") + line + "\n";
 }
 
-// A line that is of no user would be another directive.
+// Each line begins with its directive: `user`, or `role` from Valkey 9.2 on. A server lists them in the order of
+// loading.
 std::string all_users(const std::vector<std::string>& users, bool comments, Passwords passwords) {
     std::string lines;
-    for (const std::string& user : users)
-        if (user.starts_with("user ")) lines += user_line(user, comments, passwords);
+    for (const std::string& line : users) {
+        // Any other directive would be run when the file is loaded, so it is only shown.
+        const bool is_known = line.starts_with("user ") || line.starts_with("role ");
+        lines += user_line(line, comments || !is_known, passwords);
+    }
     return lines;
 }
 
