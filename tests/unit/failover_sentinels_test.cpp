@@ -109,7 +109,8 @@ TEST_CASE("What the Sentinels could not carry through is not begun") {
         {"sentinel-ghosts", [](auto& w) { w.word(1).master.known_sentinels = 4; }, "warn: 5 known, 3 respond"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas.erase(w.word(0).replicas.begin()); },
          "block: 10.0.1.1:26379 has not discovered this replica"},
-        {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].flags = "slave,s_down", w.word(0).replicas[0].is_disconnected = true; },
+        {"sentinel-candidate",
+         [](auto& w) { w.word(0).replicas[0].flags = "slave,s_down", w.word(0).replicas[0].is_disconnected = true; },
          "block: 10.0.1.1:26379 reports this replica as s_down; 10.0.1.1:26379 reports this replica as disconnected"},
         {"sentinel-candidate", [](auto& w) { w.word(0).replicas[0].info_age_ms = 45'000; },
          "block: 10.0.1.1:26379 has had no INFO reply from this replica for 45 s"},
@@ -296,7 +297,13 @@ TEST_CASE("Coordinated only where every Sentinel knows it and may do it") {
          "10.0.1.3:26379 is redis 9.1.2, but COORDINATED needs Valkey 9.0"},
         {[](auto& w) { w.word(0).version = "9.1.0"; },
          "10.0.1.1:26379 runs Valkey 9.1.0, which crashes when its connection to the old master is closed"},
-        {[&](auto& w) { w.state.sentinels[2].details = fail(dead); }, "10.0.1.3:26379 does not respond"},
+        {[](auto& w) { w.word(0).version = "9.0.4"; },
+         "10.0.1.1:26379 runs Valkey 9.0.4, which crashes when its connection to the old master is closed"},
+        {[&](auto& w) {
+             w.word(0).version = "9.0.5";
+             w.state.sentinels[2].details = fail(dead);
+         },
+         "10.0.1.3:26379 does not respond"},
         {[](auto& w) { w.node("10.0.0.1:6379").abilities["failover"] = model::Ability::missing; },
          "10.0.0.1:6379 does not support FAILOVER: it is renamed or disabled"},
         {[](auto& w) { w.node("10.0.0.1:6379").sentinel_abilities["failover"] = model::Ability::denied; },

@@ -128,9 +128,10 @@ std::string why_no_coordination(const InstanceState& state, std::string_view tar
         if (sentinel.details->server != "valkey" || model::at_least(version, "9.0") != true)
             return fmt::format("{} is {} {}, but COORDINATED needs Valkey 9.0", sentinel.name, sentinel.details->server,
                                version);
-        if (version == "9.1.0")
-            return fmt::format("{} runs Valkey 9.1.0, which crashes when its connection to the old master is closed",
-                               sentinel.name);
+        // The fix is valkey pull request 4068, in sentinelKillClients.
+        if (model::at_least(version, "9.0.5") != true || version == "9.1.0")
+            return fmt::format("{} runs Valkey {}, which crashes when its connection to the old master is closed",
+                               sentinel.name, version);
     }
     if (std::string why = why_no_failover_command(state, target, overrides); !why.empty()) return why;
     const NodeState& master = *state.node(state.masters.current);

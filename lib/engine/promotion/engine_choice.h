@@ -26,9 +26,8 @@ std::string why_no_failover_command(const InstanceState& state, std::string_view
 // Why a Sentinel accepts no hello from redisctl; empty when all do.
 std::string why_no_hello(const InstanceState& state);
 
-// Why SENTINEL FAILOVER … COORDINATED cannot be used; empty when it can. The Sentinels must be Valkey 9 or later (not
-// 9.1.0, which crashes when its connection to the old master ends: valkey issue 4066), and their user needs rights that
-// it did not need before.
+// Why SENTINEL FAILOVER … COORDINATED cannot be used; empty when it can. The Sentinels must be Valkey 9.0.5 or later,
+// but not 9.1.0, and their user needs rights that it did not need before.
 std::string why_no_coordination(const InstanceState& state, std::string_view target,
                                 const std::vector<std::string>& overrides = {});
 
