@@ -9,7 +9,7 @@ from program import redisctl
 from resp import ReplyError
 from restoring import Restoring
 from servers import eventually
-from versions import INSTALLED, VERSIONS, program
+from versions import INSTALLED, NEWEST_REDIS, NEWEST_VALKEY, VERSIONS, program
 
 
 def newest_types(server) -> set:
@@ -90,6 +90,7 @@ class RoundTrip(Versions):
         source, target = self.server(version=version), self.server(version=version)
         fill(source)
         newest = {"8.0": {"VADD"}, "8.6": {"VADD", "XCFGSET"}, "8.8": {"VADD", "ARSET", "ARINSERT", "XNACK", "XCFGSET"}}
+        newest[NEWEST_REDIS] = newest["8.8"]
         self.assertEqual(newest_types(source), newest.get(version, set()))
         rdb, at_rdb = self.back_up(source), contents(source)
         self.assertGreater(len(at_rdb), 45)
@@ -109,9 +110,18 @@ for each in (INSTALLED, *VERSIONS):
 
 class LocalServers(Versions):
     def test_the_servers_of_the_image_restore_a_recording_to_its_own_version(self):
-        env = {"PATH": image_path()}
-        for version in "7.4", "8.8", "valkey-8.1", "valkey-9":
+        self.check_image("8.8", "valkey-9", recorded=("7.0", "7.4", "8.0", "8.6", "8.8", "valkey-8.1", "valkey-9"))
+
+    def test_also_with_its_newest_servers(self):
+        recorded = "8.6", "8.8", NEWEST_REDIS, "valkey-8.1", "valkey-9", NEWEST_VALKEY
+        self.check_image(NEWEST_REDIS, NEWEST_VALKEY, recorded=recorded)
+
+    def check_image(self, redis: str, valkey: str, recorded: tuple) -> None:
+        stand_ins = {"redis:7.0": "7.0", "redis:7.4": "7.4", "redis:8.2": "8.0", "redis:8.12": redis,
+                     "valkey/valkey:9.2": valkey}
+        for version in recorded:
             with self.separate_case(version=version):
+                env = {"PATH": image_path(self.folder / "image", stand_ins)}
                 source, target = self.server(version=version), self.server(version=version)
                 fill(source)
                 aof = self.recorded(source, lambda _, source=source: source.command("XADD", "later", "*", "a", 1), version)
@@ -162,7 +172,7 @@ class Contents(Versions):
         self.assert_same(target, contents(source))
 
     def test_newer_formats_are_refused_before_the_first_write(self):
-        """Edited files stand in for Redis 8.10 and Valkey 9.2, which cannot be installed."""
+        """Edited files stand in for those of Redis 8.10 and Valkey 9.2."""
         server = self.server()
         server.command("MSET", "future", 1, "known", 2)
         for header, code in (b"REDIS0015", 29), (b"REDIS0015", 32), (b"REDIS0015", 242), (b"VALKEY080", 23), (b"an envelope", 0):

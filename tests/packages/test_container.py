@@ -5,11 +5,13 @@ The first stage is the README's build. `image` builds the image, and runs manife
 import re
 import subprocess
 import unittest
+from pathlib import Path
 
-from dockerfile import stages
+from dockerfile import image_servers, stages
 from packing import BUILD, SOURCE, folder, tool
 from program import REDISCTL, VERSION, environment
 from roots import Root
+from versions import program
 
 MANIFESTS = SOURCE / "docs" / "kubernetes"
 
@@ -25,13 +27,16 @@ class Container(unittest.TestCase):
 
     def test_the_last_stage_makes_a_root_in_which_it_runs_as_nobody(self):
         last = dict(stages()[-1])
-        self.assertEqual(last["FROM"], "debian:12-slim")
+        self.assertEqual(last["FROM"], "debian:13-slim")
         user = last["USER"].split(":")[0]
-        with Root("bookworm") as root, folder() as place:
+        with Root("trixie") as root, folder() as place:
             tool("cpack", "-G", "DEB", "-B", place)
             (root.folder / "tmp/packages").mkdir()
             package, = place.glob("*.deb")
             root.put(package, f"/tmp/packages/{package.name}")
+            for path in image_servers():
+                (root.folder / path.lstrip("/")).parent.mkdir(parents=True)
+                root.put(Path(program()[0]).resolve(), path)
             for word, rest in stages()[-1]:
                 if word == "RUN":
                     root.run("sh", "-c", rest)

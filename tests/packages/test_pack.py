@@ -64,6 +64,7 @@ class Files(unittest.TestCase):
         package, = files.glob("*.deb")
         self.assertEqual(first, [("FROM", "scratch AS build"), ("COPY", f"{package.name} /packages/")])
         self.assertEqual(others, stages()[1:])
+        self.assertRegex(next(files.glob("*.Dockerfile")).read_text(), r"\A#.*\n(ARG .*\n){3}FROM ")
 
     def test_the_archive_of_the_chart(self):
         tool("tar", "-xf", files / f"redisctl-{VERSION}.tgz", cwd=unpacked)

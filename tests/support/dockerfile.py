@@ -1,11 +1,10 @@
 """The stages of packaging/Dockerfile, for tests that have no container engine."""
-import os
-import shutil
-import subprocess
-import unittest
+import re
+import shlex
 from pathlib import Path
+from string import Template
 
-from roots import kept
+from versions import program
 
 DOCKERFILE = Path(__file__).parents[2] / "packaging/Dockerfile"
 
@@ -21,22 +20,21 @@ def stages(file: Path = DOCKERFILE) -> list:
     return found
 
 
-def servers_stage() -> Path:
-    """Runs the commands of the stage `servers` on this machine. Returns the directory that stands for its root."""
-    if not shutil.which("micromamba"):
-        raise unittest.SkipTest("micromamba is not installed")
-    [stage] = [one for one in stages() if one[0][1].endswith(" AS servers")]
-    arguments = dict(rest.split("=") for word, rest in stage if word == "ARG")
-
-    def make(root: Path) -> None:
-        for word, rest in stage:
-            if word == "RUN":
-                subprocess.run(["sh", "-c", rest.replace("/opt/", '"$STAGE"/opt/')], env=os.environ | arguments | {"STAGE": str(root)}, check=True)
-
-    return kept("servers", "image", [rest for _, rest in stage], make)
+def image_servers() -> dict[str, str]:
+    """The makers' image that each server comes from, by the server's path in the image."""
+    arguments = dict(re.findall(r"^ARG (\w+)=(.*)", DOCKERFILE.read_text(), re.MULTILINE))
+    images = {name: Template(image).substitute(arguments)
+              for image, _, name in (stage[0][1].partition(" AS ") for stage in stages())}
+    copies = re.findall(r"^COPY --from=(\S+) \S+/(\w+-server) (\S+)", DOCKERFILE.read_text(), re.MULTILINE)
+    return {directory + program: images[stage] for stage, program, directory in copies}
 
 
-def image_path() -> str:
-    """The image's PATH, with its servers in that directory."""
+def image_path(root: Path, stand_ins: dict[str, str]) -> str:
+    """The image's PATH, with its servers below `root`. `stand_ins`: the tests' version for each makers' image."""
+    for path, image in image_servers().items():
+        script = root / path.lstrip("/")
+        script.parent.mkdir(parents=True)
+        script.write_text(f'#!/bin/sh\nexec {shlex.join(program(stand_ins[image]))} "$@"\n')
+        script.chmod(0o755)
     variables = dict(rest.split("=") for word, rest in stages()[-1] if word == "ENV")
-    return variables["PATH"].replace("/opt/", f"{servers_stage()}/opt/")
+    return variables["PATH"].replace("/opt/", f"{root}/opt/")
