@@ -290,10 +290,12 @@ class PasswordScanner {
 
     // Secrets and their keys have such names too, as in: kubectl get secret redis-password -o json
     void scan_module_setting(const Token& token) {
-        const bool is_file_line = token.start == Start::line;
-        const Argument value = reader_.next(token.after, is_file_line ? config_word_ends : shell_word_ends);
+        const bool begins_line = token.start == Start::line;
+        const Argument value = reader_.next(token.after, begins_line ? config_word_ends : shell_word_ends);
         if (command_.is_config_set) return add_value(value, PlaceKind::certain);
-        const bool is_directive = reader_.at(token.after) != ',' && is_whole_directive(token, value);
+        const bool continues_command = begins_line && !command_.previous.name.empty();
+        const bool is_argument = continues_command || reader_.at(token.after) == ',';
+        const bool is_directive = !is_argument && is_whole_directive(token, value);
         add_directive(value, is_directive ? PlaceKind::certain : PlaceKind::possible);
     }
 
