@@ -156,8 +156,11 @@ class WithGuard(Guarded):
         self.assertEqual(values["redisPods"][-1], f"{NAME}-6")
 
     def test_pods_without_stable_names_need_the_value_that_the_note_names(self):
-        self.cluster.change("pods", THIRD, lambda pod: pod["metadata"]["ownerReferences"][0].update(name="other"))
-        printed = redisctl("guard", "--print-values", *self.target, "--instance", NAME)
+        for name in self.servers:
+            self.cluster.change("pods", name, lambda pod: pod["metadata"].pop("ownerReferences"))
+        self.cluster.remove("statefulsets", NAME)
+        printed = redisctl("guard", "--print-values", *self.target)
+        self.assertEqual(printed.code, 0, printed)
         self.assertEqual(yaml.safe_load(printed.out)["redisPods"], [], printed)
         self.assertIn("--set rbac.allPods=true", " ".join(printed.err.split()))
         template = [helm.program(3), "template", DOCS.parent / "packaging/helm", "-f", "-", "--set", "image=a"]

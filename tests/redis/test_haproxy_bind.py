@@ -35,6 +35,7 @@ class Loopback(Asking):
     def test_the_setting_counts_if_the_address_does_not_look_like_loopback(self):
         master = self.enterContext(Server())
         answer = self.ask("haproxy", "generate", "--host", f"[::ffff:127.0.0.1]:{master.port}")
+        self.assertIn(f" [::ffff:127.0.0.1]:{master.port}\n", answer.out)
         self.assertEqual(bound(answer.out), {"127.0.0.1"})
 
 
@@ -43,8 +44,9 @@ class OtherHosts(Asking):
         self.net = self.enterContext(ServerNetwork())
 
     def generate(self, server: Server, *flags: str, password: str = "", code: int = 0):
-        return self.ask("haproxy", "generate", "--host", server.address, *flags, code=code,
-                        inside=self.net.inside(TOOL), env={"REDISCLI_AUTH": password} if password else {})
+        env = {"REDISCLI_AUTH": password} if password else {}
+        with self.net.entered(TOOL):
+            return self.ask("haproxy", "generate", "--host", server.address, *flags, code=code, env=env)
 
     def assert_needs_the_flag(self, server: Server, *flags: str, password: str = ""):
         answer = self.generate(server, *flags, "--json", password=password, code=2)
