@@ -46,8 +46,7 @@ bool is_promotion_settled(const InstanceState& state, const Plan& plan, const mo
 
 void add_promotion_record(const InstanceState& state, Plan& plan) {
     const NodeState* master = state.node(plan.to);
-    const bool has_initial_master = state.traits().home != model::Home::none && state.sentinels.empty();
-    if (!has_initial_master || master == nullptr || master->pod.empty()) return;
+    if (!model::has_initial_master(state) || master == nullptr || master->pod.empty()) return;
     const std::optional<model::PromotionRecord> record = model::recorded_promotion(state);
     const bool is_at_home = master->pod == model::initial_master_pod(state, state.system);
     if (is_at_home && (!record || !is_promotion_settled(state, plan, *record))) return;

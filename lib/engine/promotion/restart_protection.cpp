@@ -1,7 +1,6 @@
 #include "promotion/restart_protection.h"
 
 #include "changes/plan/steps.h"
-#include "kube/api_error.h"
 #include "model/hardening.h"
 #include "model/home.h"
 #include "model/isolation.h"
@@ -264,13 +263,7 @@ class ProtectionPlanner {
     }
 
     std::set<std::string> denied(std::string_view verb, std::string_view resource, const std::string& name) const {
-        std::set<std::string> rules;
-        for (const kube::Review& review : state_.kubernetes->script_reviews) {
-            const kube::Access& access = review.access;
-            const bool is_asked = access.verb == verb && access.resource == resource && access.name == name;
-            if (is_asked && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(access));
-        }
-        return rules;
+        return missing_rules_for(state_, verb, resource, name);
     }
 
     bool permit(const std::set<std::string>& missing_rules) {
@@ -328,8 +321,8 @@ std::vector<std::string> nodes_with_new_role(const InstanceState& state, const P
 void add_restart_protection(const InstanceState& state, const ProtectionOptions& options, Plan& plan) {
     const NodeState* master = state.node(plan.to);
     if (master == nullptr) return;
-    const bool has_initial_master = state.traits().home != model::Home::none && state.sentinels.empty();
-    if (has_initial_master && state.kubernetes) return ProtectionPlanner(state, options, plan, *master).plan();
+    if (model::has_initial_master(state) && state.kubernetes)
+        return ProtectionPlanner(state, options, plan, *master).plan();
     const std::vector<std::string> changed = nodes_with_new_role(state, plan);
     if (changed.empty() || restores_roles(state) || options.is_by_guard) return;
     // A repair lists only the checks that do not pass.

@@ -66,14 +66,21 @@ std::string new_annotation_value(const kube::Pod& pod) {
 
 }  // namespace
 
-std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map) {
+std::set<std::string> missing_rules_for(const InstanceState& state, std::string_view verb, std::string_view resource,
+                                        const std::string& name) {
     std::set<std::string> rules;
     for (const kube::Review& review : state.kubernetes->script_reviews) {
         const kube::Access& access = review.access;
-        const bool is_of_map = access.resource == "configmaps" && access.name == config_map;
-        const bool is_needed = access.verb == "patch" && (access.resource == "pods" || is_of_map);
-        if (is_needed && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(access));
+        const bool is_asked =
+            access.verb == verb && access.resource == resource && (name.empty() || access.name == name);
+        if (is_asked && review.permission == kube::Permission::denied) rules.insert(kube::rbac_rule(access));
     }
+    return rules;
+}
+
+std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map) {
+    std::set<std::string> rules = missing_rules_for(state, "patch", "pods", "");
+    if (!config_map.empty()) rules.merge(missing_rules_for(state, "patch", "configmaps", config_map));
     return rules;
 }
 

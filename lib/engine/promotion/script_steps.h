@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace redisctl::failover {
@@ -31,6 +32,9 @@ struct ScriptPatches {
 // refuses.
 ScriptPatches script_patches(const InstanceState& state, const std::string& master);
 
+// The RBAC rules that this access lacks. An empty name stands for each object of the instance.
+std::set<std::string> missing_rules_for(const InstanceState& state, std::string_view verb, std::string_view resource,
+                                        const std::string& name);
 // The RBAC rules that patching this ConfigMap and its pods lacks.
 std::set<std::string> missing_script_rules(const InstanceState& state, const std::string& config_map);
 

@@ -67,7 +67,7 @@ Result<void> require_no_writer(kube::Client& client, const InstanceState& state)
 
 // The stock chart starts its initial master as the master, whatever the Services say.
 Result<void> require_initial_master(const InstanceState& state) {
-    if (state.traits().home == model::Home::none || !state.sentinels.empty()) return {};
+    if (!model::has_initial_master(state)) return {};
     const NodeState* master = state.only_master();
     if (master == nullptr) return fail(not_removable(state, "NO_MASTER", "it has no single master", Hint("heal")));
     if (master->pod == model::initial_master_pod(state, state.system)) return {};

@@ -7,6 +7,7 @@
 #include "kube/changes.h"
 #include "kube/request.h"
 #include "model/hardening.h"
+#include "rules/initial_master.h"
 #include "runner/task_run.h"
 
 #include <fmt/core.h>
@@ -50,15 +51,11 @@ bool has_annotation(const kube::Service& service, const char* key, std::string_v
     return found != service.meta.annotations.end() && found->second == value;
 }
 
-bool has_prepared_mark(const kube::Service& service) {
-    return service.meta.annotations.contains(model::prepared_annotation);
-}
-
 // `harden --apply` also prepares the headless Service, but marks only those of the master.
 bool was_prepared(const InstanceState& state, const kube::Service& service) {
-    if (has_prepared_mark(service)) return true;
+    if (rules::has_prepared_mark(service)) return true;
     const auto is_governed = [&](const kube::Pod* pod) { return pod->subdomain == service.meta.name; };
-    return std::ranges::any_of(state.pods, is_governed) && std::ranges::any_of(state.services, has_prepared_mark);
+    return std::ranges::any_of(state.pods, is_governed) && rules::is_prepared_for_hardening(state);
 }
 
 // Users set accepted-findings, and a migration needs its own annotations to switch back.
@@ -120,7 +117,7 @@ ServiceCleanup plan_cleanup(const InstanceState& state, const kube::Service& ser
 Result<std::vector<changes::Task>> service_cleanup_tasks(kube::Client& client, const InstanceState& state) {
     // The marked Services come last, so that a second run still knows that the headless one was prepared.
     std::vector<kube::Service> services = state.services;
-    std::ranges::stable_partition(services, std::not_fn(has_prepared_mark));
+    std::ranges::stable_partition(services, std::not_fn(rules::has_prepared_mark));
     std::vector<changes::Task> tasks;
     for (const kube::Service& service : services) {
         const std::string& name = service.meta.name;

@@ -37,8 +37,12 @@ std::string home_pod(const InstanceState& state, std::string_view system) {
     return is_hardened(state) ? std::string() : initial_master_pod(state, system);
 }
 
+bool has_initial_master(const InstanceState& state) {
+    return state.traits().home != Home::none && state.sentinels.empty();
+}
+
 bool assigns_fixed_roles(const InstanceState& state) {
-    return state.traits().home != Home::none && state.sentinels.empty() && !is_hardened(state);
+    return has_initial_master(state) && !is_hardened(state);
 }
 
 }  // namespace redisctl::model

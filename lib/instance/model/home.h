@@ -13,6 +13,9 @@ namespace redisctl::model {
 // begins with the master's pod.
 inline constexpr const char* drift_annotation = "redisctl.io/drift";
 
+// Whether the chart names a first master, and no Sentinels choose one. A hardened release still has one.
+bool has_initial_master(const InstanceState& state);
+
 // The pod with ordinal 0, or the one that is labelled as the master's component. Empty where the system has no home,
 // where Sentinels run, and while no pod has that label.
 std::string initial_master_pod(const InstanceState& state, std::string_view system);

@@ -66,7 +66,7 @@ std::vector<InitialMasterStart> possible_starts(const InstanceState& state, cons
 
 std::vector<InitialMasterStart> possible_starts(const InstanceState& state) {
     std::vector<InitialMasterStart> starts;
-    if (state.traits().home == model::Home::none || !state.sentinels.empty()) return starts;
+    if (!model::has_initial_master(state)) return starts;
     for (const kube::Pod* pod : state.pods) starts.append_range(possible_starts(state, *pod));
     return starts;
 }
@@ -159,10 +159,12 @@ bool is_held_back(const kube::StatefulSet& set) {
     return set.partition > 0 && set.meta.annotations.contains(held_back_annotation);
 }
 
+bool has_prepared_mark(const kube::Service& service) {
+    return service.meta.annotations.contains(model::prepared_annotation);
+}
+
 bool is_prepared_for_hardening(const InstanceState& state) {
-    return std::ranges::any_of(state.services, [](const kube::Service& service) {
-        return service.meta.annotations.contains(model::prepared_annotation);
-    });
+    return std::ranges::any_of(state.services, has_prepared_mark);
 }
 
 bool is_guarded(const InstanceState& state) {

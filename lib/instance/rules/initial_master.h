@@ -55,6 +55,7 @@ std::optional<bool> has_patched_copy(const NodeState& node);
 const kube::StatefulSet* own_stateful_set(const InstanceState& state);
 bool is_held_back(const kube::StatefulSet& set);
 
+bool has_prepared_mark(const kube::Service& service);
 // Whether `harden --apply` has run. The start hooks then need every pod in the Services, so none may be isolated.
 bool is_prepared_for_hardening(const InstanceState& state);
 
