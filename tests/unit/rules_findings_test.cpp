@@ -307,6 +307,20 @@ TEST_CASE("A chart's master that is not at home is drift") {
     CHECK(finding(bitnami.look(), "HOME_DRIFT")->node == "redis-replicas-0");
 }
 
+TEST_CASE("A Service whose selector Helm has restored only in part leads to heal") {
+    fleet::Listed listed = bitnami_replication(1);
+    listed.pods[1].meta.labels["statefulset.kubernetes.io/pod-name"] = "redis-replicas-0";
+    listed.services[1].selector["statefulset.kubernetes.io/pod-name"] = "redis-replicas-0";
+    listed.slices.clear();
+    make_slices(listed);
+    World world(std::move(listed));
+    world.view("redis-replicas-0") = master_view("run-1");
+    world.follow("redis-master-0", "redis-replicas-0");
+    const auto found = finding(world.look(), "SERVICE_WITHOUT_ENDPOINTS");
+    REQUIRE(found);
+    CHECK(found->hint == "redisctl heal" + at_redis);
+}
+
 TEST_CASE("A label that is late is named, whichever way it lies") {
     World world(spotahome("cache", 2));
     world.view("rfr-cache-1") = master_view("run-1");

@@ -165,14 +165,15 @@ std::string service_hint(const Findings& out, const ServiceState& service, const
     return out.kubectl("get endpointslices", "-l", "kubernetes.io/service-name=" + service.name, "-o", "wide");
 }
 
-// The selector names another pod than that of the only master.
-bool is_pinned_elsewhere(const ServiceState& service, const InstanceState& state) {
+// The selector names a pod, but does not select the only master: that is another pod, or Helm has added a key that the
+// master lacks.
+bool is_pinned_past_master(const ServiceState& route, const InstanceState& state) {
     const NodeState* master = state.only_master();
-    if (master == nullptr || service.type != "master") return false;
-    const std::string prefix = fmt::format("{}=", kube::pod_name_label);
-    return std::ranges::any_of(service.selector, [&](const std::string& pair) {
-        return pair.starts_with(prefix) && pair != prefix + master->pod;
-    });
+    const kube::Service* service = model::service_named(state, route.name);
+    if (master == nullptr || service == nullptr || route.type != "master") return false;
+    const std::string_view pinned = model::pinned_pod(*service);
+    if (pinned != master->pod) return !pinned.empty();
+    return !fleet::selects(service->selector, master->labels);
 }
 
 // The Services that will route to the single master again once the pods' labels are correct.
@@ -201,7 +202,7 @@ void find_about_surroundings(Findings& out, const InstanceState& state) {
         auto fault = fault_of(service, state);
         if (!fault) continue;
         // With an endpoint, MASTER_DISAGREEMENT has this hint.
-        if (service.ready.empty() && is_pinned_elsewhere(service, state)) {
+        if (service.ready.empty() && is_pinned_past_master(service, state)) {
             out.add(fault->severity, std::move(fault->code), "", std::move(fault->message), out.cure_or("services"));
             continue;
         }
