@@ -25,8 +25,8 @@ endforeach()
 # Code that waits for servers gains nothing from optimization, and -Og compiles in three quarters of the time of -Os.
 # The units are sized so that two processors finish together: core and commands on one, changes and streams on the other.
 redisctl_unit(core     OPTIMIZE -Os FOLDERS base output kube fleet model restore report)
-redisctl_unit(changes  OPTIMIZE -Og USES_MODEL FOLDERS changes runner session rules observe health checks promotion attachment failover doctor heal guard
-                                                       sentinels password config drain rebuild drill supervisor)
+redisctl_unit(changes  OPTIMIZE -Og USES_MODEL FOLDERS changes runner session rules observe health checks promotion recovery attachment failover doctor heal
+                                                       guard sentinels password config drain rebuild drill supervisor)
 redisctl_unit(commands OPTIMIZE -Og USES_MODEL FOLDERS migrate commands cli upgrade harden client_config)
 redisctl_unit(streams  OPTIMIZE -O2 FOLDERS net redis storage backup_store backup data_diff)
 

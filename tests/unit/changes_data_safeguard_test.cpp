@@ -91,10 +91,10 @@ TEST_CASE("No feature replaces a node's data outside the safeguard") {
     CHECK(files_with("kube::delete_pod(") ==
           std::set<std::string>{
               "lib/engine/changes/executor/live_instance_client.cpp",
-              "lib/features/drill/fault.cpp",              // the fault that the user has asked for
-              "lib/features/failover/recovery_tasks.cpp",  // only stopped pods with a PVC
-              "lib/features/guard/drain_watch.cpp",        // only a replica that is in sync
-              "lib/features/rebuild/rebuild.cpp",          // sets the files aside first
+              "lib/engine/recovery/recovery_tasks.cpp",  // only stopped pods with a PVC
+              "lib/features/drill/fault.cpp",            // the fault that the user has asked for
+              "lib/features/guard/drain_watch.cpp",      // only a replica that is in sync
+              "lib/features/rebuild/rebuild.cpp",        // sets the files aside first
               "lib/features/upgrade/rolling_update.cpp",
           });
     // Plans build the command with replicaof(), and the executor checks it.

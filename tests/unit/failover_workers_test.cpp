@@ -1,9 +1,10 @@
 #include "base/text.h"
 #include "failover/decision.h"
-#include "failover/replica_recovery.h"
 #include "kube/objects.h"
+#include "model/isolation.h"
 #include "promotion/checks/emergency_checks.h"
 #include "promotion/switch_plan.h"
+#include "recovery/replica_recovery.h"
 #include "rules/causes.h"
 #include "tests/unit/healthy_instance.h"
 
@@ -101,7 +102,58 @@ PodNames recreated_after(const std::function<void(fleet::Listed&)>& change) {
     return recovery_without_master(lost.state).recreated;
 }
 
+fleet::Listed isolating_chart() {
+    fleet::Listed listed = chart_on_workers();
+    listed.pods[0].readiness_withdrawn.clear();
+    listed.services[0].selector[model::admission_label] = "true";
+    for (const size_t i : {1, 2}) listed.pods[i].meta.labels[model::admission_label] = "true";
+    return listed;
+}
+
+// After an emergency failover, Helm has restored the probes, and the replicas have restarted.
+struct IsolatedInitialMaster : LostWorker {
+    IsolatedInitialMaster() : LostWorker(isolating_chart()) {
+        replica_set().replicas = replica_set().updated_replicas = 2;
+        replica_set().has_volume_claims = true;
+        for (const std::string& name : both_replicas()) (*node(name).settings)["appendonly"] = "yes";
+    }
+
+    void begin_rollout() {
+        replica_set().update_revision = "redis-2";
+        replica_set().updated_replicas = 1;
+    }
+
+    ReplicaRecovery recovery() const { return recovery_for_isolated_master(state); }
+};
+
 }  // namespace
+
+TEST_CASE("Probes that ping an isolated initial master are suspended before a repair") {
+    IsolatedInitialMaster isolated;
+    CHECK(isolated.recovery().suspended_probes.size() == 1);
+    CHECK(isolated.recovery().awaited == both_replicas());
+    CHECK(isolated.recovery().updated.empty());
+
+    SUBCASE("a pod that is missing is awaited too") {
+        isolated.replica_set().replicas = 3;
+        CHECK(isolated.recovery().awaited.back() == "redis-replicas-2");
+    }
+    SUBCASE("a rollout is awaited, unless it would erase the data") {
+        isolated.begin_rollout();
+        CHECK(isolated.recovery().updated.at("redis-replicas-0") == "redis-2");
+        isolated.replica_set().has_volume_claims = false;
+        CHECK(isolated.recovery().steps.empty());
+    }
+    SUBCASE("a working master is not kept waiting, unless the rollout will replace it") {
+        isolated.view("redis-replicas-0").role = redis::Role::master;
+        CHECK(isolated.recovery().steps.empty());
+        isolated.begin_rollout();
+        CHECK(isolated.recovery().awaited == both_replicas());
+    }
+    SUBCASE("without the isolation, the probes pass") {
+        CHECK(recovery_for_isolated_master(LostWorker().state).steps.empty());
+    }
+}
 
 TEST_CASE("A pod's status shows when the control plane has withdrawn its readiness") {
     const auto withdrawn = [](const std::string& containers_ready, const std::string& reason) {

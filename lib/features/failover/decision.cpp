@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "failover/stale_names.h"
 #include "fleet/grouping.h"
+#include "model/home.h"
 #include "model/join.h"
 #include "model/masters.h"
 #include "model/routes.h"
@@ -77,7 +78,6 @@ Decision without_running_replica(const InstanceState& state, const SwitchOptions
     if (options.accept_data_loss)
         if (std::optional<Decision> recover = recover_first(recovery_without_master(state), progress))
             return std::move(*recover);
-    constexpr Millis longest_back_off{330'000};  // the kubelet's five minutes, and the start of the container
     constexpr const char* cause =
         "the kubelet keeps killing the replicas, because their liveness probe pings the master";
     const bool may_wait = options.accept_data_loss && !options.only_plan;
@@ -322,6 +322,7 @@ Result<Decision> decide(const InstanceState& state, const SwitchRequest& request
     if (sentinels_have_replaced(progress.failed_master, state)) return decision::AlreadyReplaced{};
     if (const Error* denied = denied_everywhere(state)) return fail(*denied);
     if (state.traits().master_outside) return refuse_bootstrap(state);
+    if (std::optional<Error> why = model::operator_owns_roles(state)) return Refuse{std::move(*why)};
     if (state.masters.current.empty()) return without_master(state, options, progress);
     const bool has_other_master = !options.from.empty() && !selects_master(state, options.from);
     const bool is_wanted_master = options.promote.empty() || options.promote == state.masters.current;
@@ -330,8 +331,7 @@ Result<Decision> decide(const InstanceState& state, const SwitchRequest& request
         return refuse_switch("OTHER_MASTER",
                              fmt::format("the master is {}, not {}", state.masters.current, options.from), "",
                              Hint("status"));
-    const bool has_home = state.traits().home != model::Home::none && state.sentinels.empty();
-    if (options.to_home && options.promote.empty() && has_home)
+    if (options.to_home && options.promote.empty() && model::has_initial_master(state))
         return refuse_switch(
             "HOME_MISSING", fmt::format("the initial master pod of {} is missing", state.name),
             fmt::format("{} remains the master until that pod is back and in sync", state.masters.current),

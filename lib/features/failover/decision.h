@@ -3,11 +3,11 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "failover/replica_recovery.h"
 #include "model/instance_state.h"
 #include "promotion/election.h"
 #include "promotion/failed_master.h"
 #include "promotion/switch_plan.h"
+#include "recovery/replica_recovery.h"
 
 #include <map>
 #include <set>

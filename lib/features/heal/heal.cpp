@@ -9,13 +9,18 @@
 #include "heal/permissions.h"
 #include "heal/remaining_faults.h"
 #include "health/lost_data.h"
+#include "model/data_ranking.h"
+#include "model/home.h"
 #include "model/replication.h"
+#include "model/system.h"
 #include "observe/measurements.h"
 #include "observe/observe.h"
 #include "observe/operations.h"
 #include "promotion/access_needed.h"
+#include "recovery/recovery_tasks.h"
 #include "redis/history.h"
 #include "redis/info_fields.h"
+#include "redis/keyspace.h"
 #include "rules/emergency_findings.h"
 #include "rules/links/links.h"
 #include "runner/continuation.h"
@@ -52,6 +57,7 @@ class Heal {
     Heal(Context& context, const HealRequest& request, ChangeObserver& observer, TaskRun* parent)
         : context_(context),
           request_(request),
+          observer_(observer),
           is_part_(parent != nullptr),
           reports_faults_(!is_part_ && !observer.keeps_watching()),
           change_(context, "heal", observer, parent),
@@ -74,9 +80,17 @@ class Heal {
             return fail(Error{ErrorCode::refused, "heal does not repair a Redis Cluster", "it has one master per shard",
                               "use the tool for clusters: redis-cli --cluster check HOST:PORT", "CLUSTER_MODE"});
         if (request_.decided_on != nullptr) TRY(check_same_processes(*request_.decided_on, state));
+        if (const std::optional<ReplicaRecovery> recovery = needed_recovery(state))
+            return recover_first(state, *recovery);
         LiveInstanceClient client(context_.loop(), context_.fleet(), state, context_.client());
-        TRY_ASSIGN(const HealInput input, gather_input(client, state));
+        TRY_ASSIGN(HealInput input, gather_input(client, state));
         Diagnosis diagnosis = diagnose(state, input);
+        if (has_recovered_ && input.keep.empty()) {
+            input.keep = choice_after_recovery(state, diagnosis);
+            diagnosis = diagnose(state, input);
+        }
+        if (const std::optional<Error> why = model::operator_owns_roles(state); why && !diagnosis.healthy())
+            return Healed{change_.refuse(*why), {}};
         if (is_request_for_failover(state, input, diagnosis))
             return fail(ErrorCode::refused, fmt::format("--keep {}: this node is not the master", request_.keep),
                         "nothing needs to be fixed, and heal does not change the master of a healthy instance",
@@ -125,6 +139,35 @@ class Heal {
     }
 
   private:
+    std::optional<ReplicaRecovery> needed_recovery(const InstanceState& state) const {
+        if (!reports_faults_ || has_recovered_) return std::nullopt;
+        ReplicaRecovery recovery = recovery_for_isolated_master(state);
+        // --keep is the way past a rollout that never ends.
+        const bool only_waits = recovery.suspended_probes.empty();
+        if (recovery.steps.empty() || (only_waits && !request_.keep.empty())) return std::nullopt;
+        return recovery;
+    }
+
+    Result<Healed> recover_first(const InstanceState& state, const ReplicaRecovery& recovery) {
+        TRY_ASSIGN(Ended ended, recover_replicas(context_, change_, observer_, state, recovery));
+        if (!ended) return Healed{std::nullopt, Hint::again("--apply")};
+        if (ended->report.outcome != Outcome::done) return Healed{std::move(ended), {}};
+        has_recovered_ = true;
+        return run();
+    }
+
+    // The user could not choose among pods that kept restarting, and a restart erases their replication history. So
+    // the last failover's choice stands, unless another replica is recommended. The others' data is saved.
+    static std::string choice_after_recovery(const InstanceState& state, const Diagnosis& diagnosis) {
+        const std::string home = model::initial_master_pod(state, state.system);
+        const std::vector<std::string>& offered = diagnosis.choice.nodes;
+        if (offered.empty() && diagnosis.survivor != home) return {};
+        if (offered.size() == 1 && offered.front() != home) return offered.front();
+        const std::string designated = model::designated_master(state);
+        const redis::NodeView* view = state.view_of(designated);
+        return view != nullptr && redis::key_count(*view) > 0 ? designated : "";
+    }
+
     // The user keeps a linked replica of a healthy instance. A failover moves the master with a much shorter pause.
     static bool is_request_for_failover(const InstanceState& state, HealInput input, const Diagnosis& diagnosis) {
         if (input.keep.empty()) return false;
@@ -304,11 +347,13 @@ class Heal {
 
     Context& context_;
     const HealRequest& request_;
+    ChangeObserver& observer_;
     const bool is_part_;
     const bool reports_faults_;  // a rollout and the guard observe the instance themselves
     Change change_;
     HealOptions options_;
     std::vector<Recorded> superseded_;
+    bool has_recovered_ = false;
 };
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "model/surviving_data.h"
 
 #include "base/text.h"
+#include "model/isolation.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "redis/statistics.h"
@@ -100,6 +101,8 @@ bool has_data_that_master_lost(const NodeView& replica, const NodeView& master) 
 EmptiedMaster find_emptied_master(const InstanceState& state) {
     if (state.only_master() == nullptr) return {};
     const NodeState& master = *state.only_master();
+    // A failover has replaced it already, and no replica can find it.
+    if (is_isolated(state, kube::pod_named(state.pods, master.pod))) return {};
     std::vector<const NodeState*> holders;
     for (const NodeState& node : state.nodes) {
         if (!node.is_replica()) continue;

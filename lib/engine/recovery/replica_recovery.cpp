@@ -1,9 +1,13 @@
-#include "failover/replica_recovery.h"
+#include "recovery/replica_recovery.h"
 
 #include "base/text.h"
 #include "fleet/grouping.h"
 #include "fleet/process.h"
+#include "kube/rollout.h"
 #include "model/data_ranking.h"
+#include "model/home.h"
+#include "model/isolation.h"
+#include "model/persistence.h"
 #include "model/surviving_data.h"
 #include "model/workers.h"
 #include "rules/pod_scripts.h"
@@ -133,6 +137,27 @@ bool may_resync_from(const InstanceState& state, const NodeState& replica, const
     return ranking.best.empty() && !model::restarted_since_link_loss(*master.view, *replica.view);
 }
 
+// Adds the pods that Kubernetes is about to create or replace. Returns false if that would erase their data.
+bool await_rollout(const InstanceState& state, const kube::StatefulSet& set, ReplicaRecovery& recovery) {
+    const auto cannot_start = [&](const kube::Pod* pod) {
+        const bool is_stuck =
+            !pod->start.unscheduled.empty() || std::ranges::any_of(pod->statuses, kube::cannot_pull_image);
+        return is_stuck && fleet::workload(*pod) == set.meta.name;
+    };
+    const bool is_pending = kube::has_pending_rollout(set) && std::ranges::none_of(state.pods, cannot_start);
+    for (int64_t ordinal = set.first_ordinal; ordinal < set.first_ordinal + set.replicas; ordinal++) {
+        const std::string name = fmt::format("{}-{}", set.meta.name, ordinal);
+        const NodeState* node = state.node(name);
+        const bool is_replaced = is_pending && ordinal >= set.first_ordinal + set.partition;
+        if (node == nullptr || is_replaced) recovery.awaited.push_back(name);
+        if (!is_replaced) continue;
+        const bool saves_nothing = node != nullptr && node->view && model::persists(*node) == false;
+        if (!set.has_volume_claims || saves_nothing) return false;
+        recovery.updated.emplace(name, set.update_revision);
+    }
+    return true;
+}
+
 ReplicaRecovery with_steps(const ReplicaPatches& patches, ReplicaRecovery recovery) {
     for (const std::string& name : recovery.awaited) recovery.steps.insert("await " + name);
     for (const std::string& name : recovery.recreated) recovery.steps.insert("recreate " + name);
@@ -174,6 +199,37 @@ ReplicaRecovery recovery_for_stranded_master(const InstanceState& state) {
         if (needs_ip) recovery.repointed.push_back(node.name);
         if (needs_ip || !patches.at(node.name).suspend.empty()) recovery.awaited.push_back(node.name);
     }
+    return with_steps(patches, std::move(recovery));
+}
+
+ReplicaRecovery recovery_for_isolated_master(const InstanceState& state) {
+    if (!model::assigns_fixed_roles(state) || !state.kubernetes || !state.kubernetes->workloads) return {};
+    const std::string home = model::initial_master_pod(state, state.system);
+    if (!model::is_isolated(state, kube::pod_named(state.pods, home))) return {};
+
+    ReplicaPatches patches = patches_of_replicas(state);
+    if (const NodeState* master = state.node(state.masters.current); master != nullptr && can_recover(*master))
+        patches.emplace(master->name, script_patches(state, master->name));
+    ReplicaRecovery recovery = recovery_from_probes(state, patches);
+    std::set<std::string> workloads;
+    for (const auto& [name, own] : patches) {
+        const kube::Pod& pod = *kube::pod_named(state.pods, state.node(name)->pod);
+        if (!own.can_suspend_all) return {};
+        if (rules::dependent_probes(state, pod).empty()) continue;
+        workloads.emplace(fleet::workload(pod));
+        if (!own.suspend.empty()) recovery.awaited.push_back(name);
+    }
+    for (const kube::StatefulSet& set : *state.kubernetes->workloads)
+        if (workloads.contains(set.meta.name) && !await_rollout(state, set, recovery)) return {};
+    // Without a probe to suspend or a rollout, a replica that is missing has another cause.
+    if (recovery.suspended_probes.empty() && recovery.updated.empty()) return {};
+    const auto is_lasting_master = [&](const NodeState& node) {
+        return node.is_master() && node.pod != home && !recovery.updated.contains(node.pod);
+    };
+    if (std::ranges::any_of(state.nodes, is_lasting_master)) return {};
+    std::ranges::sort(recovery.awaited);
+    recovery.awaited.erase(std::ranges::unique(recovery.awaited).begin(), recovery.awaited.end());
+    recovery.needs_all = true;
     return with_steps(patches, std::move(recovery));
 }
 

@@ -1,8 +1,8 @@
-// Runs a ReplicaRecovery, as a change of its own before the failover. The failover is planned afterwards, because its
-// target and its mode depend on what the recovered replicas show.
+// Runs a ReplicaRecovery, as a change of its own before a failover or a repair. That is planned afterwards, because
+// its target depends on what the recovered replicas show.
 #pragma once
 
-#include "failover/replica_recovery.h"
+#include "recovery/replica_recovery.h"
 #include "runner/change.h"
 #include "session/context.h"
 

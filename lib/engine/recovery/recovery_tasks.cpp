@@ -1,10 +1,11 @@
-#include "failover/recovery_tasks.h"
+#include "recovery/recovery_tasks.h"
 
 #include "changes/executor/actions.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/executor/sync/sync_watch.h"
 #include "changes/plan/steps.h"
 #include "kube/changes.h"
+#include "kube/rollout.h"
 #include "promotion/master_address.h"
 #include "runner/data_replacement.h"
 #include "runner/task_run.h"
@@ -23,6 +24,7 @@ constexpr Millis recovery_request_timeout{5'000};
 // Bitnami's pods are Ready after about 30 s each, and are created one after the other.
 // The timeout counts from the last progress of a load or a resync.
 constexpr Millis recovery_timeout{90'000};
+constexpr Millis pod_start_time{45'000};
 
 // Passes the dry run and the questions on to the user. The recovery needs no final observation, because the failover
 // observes the instance next.
@@ -53,7 +55,7 @@ class RecoveryTasks {
         for (const std::string& name : recovery_.recreated) all.push_back(recreate(*state_.node(name)));
         for (const std::string& name : recovery_.repointed) all.push_back(repoint(name));
         all.push_back({.id = "replicas-recovered",
-                       .why = "Wait for the replicas; the failover is planned after that.",
+                       .why = "Wait for the replicas; the master is chosen after that.",
                        .kind = Task::Kind::reads,
                        .run = [this](TaskRun& run) { return await_replicas(run); }});
         return all;
@@ -118,8 +120,11 @@ class RecoveryTasks {
         if (node == instance.nodes.end() || node->terminating) return fmt::format("pod {} is not recreated yet", name);
         const kube::Pod& pod = *pod_of(instance, *node);
         if (!pod.start.unscheduled.empty()) return {};
+        const auto revision = recovery_.updated.find(name);
+        if (revision != recovery_.updated.end() && kube::label(pod.meta, kube::revision_label) != revision->second)
+            return fmt::format("the rollout has not replaced pod {} yet", name);
         // The next observation decides about a replica that was killed after all.
-        if (kube::is_in_crash_loop(pod)) return {};
+        if (kube::is_in_crash_loop(pod) && !recovery_.needs_all) return {};
         const fleet::Call call{&*node, redis::node_view_requests()};
         const auto outcomes = context_.fleet().exec({&call, 1}, Deadline::after(recovery_request_timeout));
         const Result<redis::NodeView> view = outcomes.front().replies.and_then(redis::parse_node_view);
@@ -128,7 +133,7 @@ class RecoveryTasks {
         for (const redis::Value& section : *outcomes.front().replies) info.merge(redis::parse_info(section.text));
         progress_[name] = read_sync_progress(info, {});
         if (view->loading == true) return fmt::format("{} is loading its data", name);
-        if (!state_.has_master()) return {};
+        if (!state_.has_master() || recovery_.needs_all) return {};
         const bool follows_ip = view->master_host == state_.node(state_.masters.current)->address.host;
         if (follows_ip && view->link_up != true) return fmt::format("{} is not in sync yet", name);
         return pod.ready ? "" : fmt::format("pod {} is not Ready", name);
@@ -157,8 +162,10 @@ class RecoveryTasks {
 
     // A replica that stays away does not stop the failover, whose checks decide.
     Result<void> await_replicas(TaskRun& run) {
+        const Millis timeout =
+            recovery_.needs_all ? longest_back_off + pod_start_time * std::ssize(awaited_) : recovery_timeout;
         // A guard must get back to watching the instance.
-        SyncWatch watch(recovery_timeout, is_guard_ ? Deadline::after(recovery_timeout) : Deadline::never());
+        SyncWatch watch(timeout, is_guard_ ? Deadline::after(recovery_timeout) : Deadline::never());
         Result<void> waited =
             run.wait_until("not all replicas have recovered", watch, [&] { return what_is_missing(watch); });
         if (waited || (waited.error().code != ErrorCode::timeout && !watch.failure())) return waited;
