@@ -90,9 +90,8 @@ std::string describe(const LostWrites& event) {
             return fmt::format("{} with every write that the guard knows of", what);
         case LostWrites::Verdict::reverted:
             return fmt::format(
-                "the writes that only {0} had accepted since {1} were lost: a restart has undone that failover, and "
-                "{0} "
-                "has copied the data of {2}",
+                "any writes that only {0} had since {1} were lost: a restart has undone that failover, and "
+                "{0} has copied the data of {2}",
                 from, rfc3339(event.since), to);
         case LostWrites::Verdict::lost:
             break;
