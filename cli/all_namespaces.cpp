@@ -59,7 +59,7 @@ Result<std::vector<std::unique_ptr<Context>>> named_contexts(const Invocation& i
         globals.nodes.clear();
         if (all.timeout) globals.timeout = all.timeout;
         globals.ignored.insert(globals.ignored.end(), all.ignored.begin(), all.ignored.end());
-        if (const std::optional<Error> warning = unused_tls_flags(globals)) context.messages().warn(*warning);
+        globals.withholds_environment = true;
         contexts.push_back(std::make_unique<Context>(invocation.command->name, std::move(globals), context));
     }
     return contexts;

@@ -50,7 +50,10 @@ std::unexpected<Error> of_flag(std::string_view flag, Error error) {
 Result<void> check_password(const PasswordFlags& password, std::string_view prefix) {
     std::string file = fmt::format("--{}password-file", prefix), in = fmt::format("--{}password-stdin", prefix),
                 secret = fmt::format("--{}password-secret", prefix);
-    TRY(at_most_one({{!password.file.empty(), file}, {password.from_stdin, in}, {!password.secret.empty(), secret}},
+    TRY(at_most_one({{!password.file.empty(), file},
+                     {!password.variable.empty(), "--password-env"},
+                     {password.from_stdin, in},
+                     {!password.secret.empty(), secret}},
                     "a password can come from only one source"));
     auto parts = split(password.secret, ':');
     if (!password.secret.empty() && (parts.size() != 2 || parts[0].empty() || parts[1].empty()))
@@ -185,6 +188,8 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
     globals.tls = typed.tls;
     TRY_ASSIGN(globals.hosts, addresses(typed.hosts, "--host", kRedisPort, globals.tls));
     TRY_ASSIGN(globals.sentinels, addresses(typed.sentinels, "--sentinel", kSentinelPort, globals.tls));
+    globals.named_addresses = globals.hosts;
+    globals.named_addresses.append_range(globals.sentinels);
     if (!globals.without_kubernetes() && split_qualified_name(globals.instance)) {
         // As in kubectl, -A overrides -n.
         if (std::exchange(globals.all_namespaces, false)) globals.ns.clear();
@@ -238,26 +243,6 @@ Result<CheckedFlags> check(const TypedFlags& typed) {
                         : typed.verbose ? output::Verbosity::verbose
                                         : output::Verbosity::normal;
     return checked;
-}
-
-std::optional<Error> unused_tls_flags(const Globals& globals) {
-    if (globals.tls || !globals.without_kubernetes()) return std::nullopt;
-    std::vector<std::string_view> flags;
-    for (const Given flag : {Given{!globals.cacert.empty(), "--cacert"},
-                             {!globals.cert.empty(), "--cert"},
-                             {!globals.key.empty(), "--key"},
-                             {!globals.sni.empty(), "--sni"},
-                             {globals.insecure, "--insecure"}})
-        if (flag.given) flags.push_back(flag.flag);
-    if (flags.empty()) return std::nullopt;
-
-    const std::string& system = globals.system_name;
-    const std::string target = system.empty() ? "" : fmt::format(" to system '{}'", system);
-    const std::string message = fmt::format("the connection{} is not encrypted: without --tls, redisctl ignores {}",
-                                            target, fmt::join(flags, ", "));
-    const std::string hint = system.empty() ? Hint::again("--tls").text()
-                                            : "add 'tls: true' to that system in the configuration file";
-    return Error{ErrorCode::usage, message, "", hint, "TLS_NOT_ENABLED"};
 }
 
 }  // namespace redisctl::cli

@@ -59,7 +59,7 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
                {"auto", "port-forward", "direct"}}}});
         groups.push_back(
             {"Connection",
-             {{"--tls", "", "Use TLS to Redis (default: detected from the pod)", &typed.tls},
+             {{"--tls", "", "Use TLS to Redis; the next five flags imply it (default: as the pod shows)", &typed.tls},
               {"--cacert", "FILE", "CA certificates to verify Redis with", &typed.cacert},
               {"--cert", "FILE", "Client certificate, with --key", &typed.cert},
               {"--key", "FILE", "Key of the client certificate, with --cert", &typed.key},
@@ -71,9 +71,11 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
             {"Passwords (default: the Secret referenced by the pod, or $REDISCLI_AUTH)",
              {{"--user", "NAME", "Redis ACL user", &typed.redis.user},
               {"--password-file", "FILE", "Read Redis' password from a file", &typed.redis.file},
-              {"--to-password-file", "FILE", "Read a fallback password from a file (for a migration's target)",
+              {"--password-env", "VARIABLE", "Read Redis' password from this environment variable",
+               &typed.redis.variable},
+              {"--to-password-file", "FILE", "Read the password of a migration's target, or a fallback, from a file",
                &typed.redis.to_file},
-              {"--to-user", "NAME", "ACL user of that fallback password (default: --user)", &typed.redis.to_user},
+              {"--to-user", "NAME", "ACL user of that password (default: --user)", &typed.redis.to_user},
               {"--password-stdin", "", "Read Redis' password from stdin", &typed.redis.from_stdin},
               {"--password-secret", "NAME:KEY", "Read Redis' password from this Secret", &typed.redis.secret},
               {"--sentinel-user", "NAME", "Sentinel ACL user", &typed.sentinel.user},
@@ -82,9 +84,8 @@ std::vector<FlagGroup> shared_flags(TypedFlags& typed, Uses uses, Group group) {
               {"--sentinel-password-secret", "NAME:KEY", "Read Sentinel's password from this Secret",
                &typed.sentinel.secret},
               {"--to-sentinel-password-file", "FILE",
-               "Read a fallback password for Sentinels from a file (for a migration's target)",
-               &typed.sentinel.to_file},
-              {"--to-sentinel-user", "NAME", "ACL user of that fallback password (default: --sentinel-user)",
+               "Read the password of the target's Sentinels, or a fallback, from a file", &typed.sentinel.to_file},
+              {"--to-sentinel-user", "NAME", "ACL user of that password (default: --sentinel-user)",
                &typed.sentinel.to_user}}});
     }
     std::vector<Option> answer;

@@ -28,7 +28,7 @@ struct TypedFlags {
     bool tls = false, insecure = false, read_only = false;
     std::string cacert, cert, key, sni, timeout;
     std::string format, fail_on, color;
-    std::vector<std::string> words;  // those but the output's, as argv had them
+    std::vector<std::string> words;      // those but the output's, as argv had them
     std::vector<std::string> own_words;  // the command's own flags and arguments
     bool json = false, no_headers = false, quiet = false, verbose = false, help = false;
     bool traces = false;  // -v was given twice
@@ -66,9 +66,5 @@ struct CheckedFlags {
 // Errors (usage): a value that is none of its kind, flags that contradict one another (both are named), one without the
 // other that it needs.
 Result<CheckedFlags> check(const TypedFlags& typed);
-
-// The warning that certificate flags have no effect, because nothing turns on TLS for plain hosts. Pods say themselves
-// whether they use it. The hint needs the command's Hint::Renderer.
-std::optional<Error> unused_tls_flags(const Globals& globals);
 
 }  // namespace redisctl::cli

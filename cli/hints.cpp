@@ -55,6 +55,7 @@ std::vector<TargetFlag> target_flags(const Globals& globals) {
     add(Where::both, "--deployment-type", globals.system);
     add(Where::both, "--user", globals.redis.user);
     add(Where::both, "--password-file", globals.redis.file);
+    add(Where::both, "--password-env", globals.redis.variable);
     add(Where::both, "--to-password-file", globals.redis.to_file);
     add(Where::both, "--to-user", globals.redis.to_user);
     add(Where::both, "--password-secret", globals.redis.secret);

@@ -173,7 +173,6 @@ ExitCode run_command(const Invocation& invocation, const Environment& outside, O
     const Hint::Renderer renderer(
         [&](const Hint& hint) { return render_hint(hint, command, context.globals(), name_in(environment)); });
     if (const Result<void> valid = read_values(invocation); !valid) return failed(valid.error(), command, {}, output);
-    if (const std::optional<Error> warning = unused_tls_flags(context.globals())) output.warn(*warning);
     const Result<ExitCode> result = run_on_targets(invocation, context);
     if (!result) {
         const Error& error = result.error();

@@ -9,7 +9,7 @@ std::span<const Setting> environment_settings() {
         {"KUBECONFIG", "Kubeconfigs to read, separated by colons."},
         {"REDISCLI_AUTH",
          "Redis password, if no flag or Secret provides one; used only with --host or --sentinel, or when exactly one "
-         "instance is selected."},
+         "instance is selected. With -A, a named system gets it only through its key password-env."},
         {"REDISCTL_CONFIG", "Path of the file that defines named systems; same as --config."},
         {"REDISCTL_READ_ONLY",
          "If set to anything but 0, redisctl makes no changes, deletes no backups, and sends only reads with exec; dry "

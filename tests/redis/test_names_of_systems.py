@@ -125,15 +125,6 @@ class Named(Asking):
         self.write("read-only: true\n")
         self.assertIn("REDISCTL_READ_ONLY=1", self.named("status", code=2).err)
 
-    def test_certificate_flags_without_tls_are_a_warning(self):
-        self.write(f"systems: {{cache: {{host: {self.other.address}, cacert: ~/password}}}}")
-        for flags in ["--cacert", self.home / "password"], ["--sni", "cache"], ["--insecure"]:
-            answer = self.named("ping", "--host", self.other.address, *flags)
-            self.assertRegex(answer.err, rf"\Aredisctl: warning: .*{flags[0]}\n.*hint: redisctl ping .*--tls.*\n\Z")
-        for words in ["ping", "cache"], ["status", "-A"]:
-            self.assertRegex(self.named(*words).err, r"\Aredisctl: warning: .*'cache'.*--cacert\n.*hint: .*tls: true.*\n\Z")
-        self.assertEqual(self.named("__complete", "ping", "cache", "").err, "")
-
     def test_what_is_wrong_is_told_with_its_line(self):
         cases = [("systems:\n  orders:\n    hots: db1\n", "has an unknown flag 'hots'; did you mean 'host'?", "line 3"),
                  ("systems:\n  orders: db1\n", "system 'orders' has no flags", "line 2"),

@@ -1,5 +1,6 @@
 #include "observe/measurements.h"
 
+#include "base/reasons.h"
 #include "model/addresses.h"
 #include "model/join.h"
 #include "model/replication.h"
@@ -98,14 +99,43 @@ class Survey {
         return by_node;
     }
 
-    // Adds the login that `from` would send as a replica of `to`. An empty password is tried too: a server that
+    Secret password_of(const NodeState& node) {
+        return fleet_.login(node, deadline_).value_or(std::nullopt).value_or(redis::Login{}).password;
+    }
+
+    bool has_several_passwords() {
+        const auto differ = [this](size_t one, size_t other) {
+            return password_of(state_.nodes[one]) != password_of(state_.nodes[other]);
+        };
+        const std::vector<size_t> nodes = present();
+        return std::ranges::adjacent_find(nodes, differ) != nodes.end();
+    }
+
+    // Why `login` must not be tried at `to`. Where passwords differ, as in a migration, a node is sent only one that it
+    // is known to have.
+    std::optional<Error> reason_to_withhold(const redis::Login& login, const NodeState& from, const NodeState& to) {
+        if (!has_several_passwords_ || login.password.empty() || login.password == password_of(to)) return std::nullopt;
+        if (from.is_connected_replica() && from.master_node == to.name) return std::nullopt;
+        if (!to.users)
+            return Error{ErrorCode::refused, "the login was not tried", "the node has another password", "", {}};
+        const redis::AclUser* user = to.user(login.user.empty() ? "default" : login.user);
+        if (user != nullptr && user->accepts(login.password)) return std::nullopt;
+        return Error{ErrorCode::unauthenticated, "the node would reject the password", "its ACL user does not have it",
+                     "", reasons::wrongpass};
+    }
+
+    // Tries the login that `from` would send as a replica of `to`. An empty password is tried too: a server that
     // requires none reports that.
-    void add_login(std::vector<fleet::Call>& calls, const NodeState& from, size_t to) const {
+    void add_login(std::vector<fleet::Call>& calls, std::vector<Take>& take, const NodeState& from, size_t to,
+                   Take record) {
         redis::Login login;
         if (const std::string* user = from.find_setting("masteruser")) login.user = *user;
         login.password = from.link_password;
         login.found = login.password.empty();
+        if (std::optional<Error> withheld = reason_to_withhold(login, from, state_.nodes[to]))
+            return record(fail(std::move(*withheld)));
         calls.push_back({&state_.nodes[to], {{"PING"}, {"REPLCONF", "capa", "psync2"}}, std::move(login)});
+        take.push_back(std::move(record));
     }
 
     void add_instance_logins(std::vector<fleet::Call>& calls, std::vector<Take>& take) {
@@ -113,28 +143,26 @@ class Survey {
         if (source == nullptr || std::ranges::none_of(state_.nodes, model::lacks_replication_login)) return;
         for (const size_t i : present()) {
             NodeState& node = state_.nodes[i];
-            add_login(calls, *source, i);
-            take.emplace_back(
-                [&node](const Replies& replies) { node.admits_instance_login = admitted(replies).has_value(); });
+            add_login(calls, take, *source, i,
+                      [&node](const Replies& replies) { node.admits_instance_login = admitted(replies).has_value(); });
         }
     }
 
     // Both directions are tested: the master logs in to the node, and the node to the master.
     void add_logins(std::vector<fleet::Call>& calls, std::vector<Take>& take) {
+        has_several_passwords_ = has_several_passwords();
         add_instance_logins(calls, take);
         const auto master = state_.index_of(state_.masters.current);
         if (!master || !state_.nodes[*master].view) return;
         for (const size_t i : present()) {
             NodeState& node = state_.nodes[i];
             if (i == *master) continue;
-            if (state_.nodes[*master].settings) {
-                add_login(calls, state_.nodes[*master], i);
-                take.emplace_back([&node](const Replies& replies) { node.admits_master = admitted(replies); });
-            }
-            if (node.settings) {
-                add_login(calls, node, *master);
-                take.emplace_back([&node](const Replies& replies) { node.admitted_by_master = admitted(replies); });
-            }
+            if (state_.nodes[*master].settings)
+                add_login(calls, take, state_.nodes[*master], i,
+                          [&node](const Replies& replies) { node.admits_master = admitted(replies); });
+            if (node.settings)
+                add_login(calls, take, node, *master,
+                          [&node](const Replies& replies) { node.admitted_by_master = admitted(replies); });
         }
     }
 
@@ -286,6 +314,7 @@ class Survey {
     TimePoint started_ = SteadyClock::now();
     std::map<size_t, int64_t> quits_;  // by node
     Micros quits_counted_at_{};
+    bool has_several_passwords_ = false;
 };
 
 }  // namespace

@@ -38,11 +38,12 @@ std::string foreign_master(const SentinelState& sentinel, const InstanceState& s
 }
 
 // A Sentinel that monitors another master lists that master's processes, so its lists do not count.
-fleet::Instance listed_only_by_sentinels(const InstanceState& state) {
+fleet::Instance listed_only_by_sentinels(const InstanceState& state, fleet::KnownHosts& hosts) {
     fleet::Instance listed;
     const auto add = [&](const redis::Remembered& entry, const SentinelState& source, fleet::NodeKind kind) {
         if (entry.host.empty() || entry.port.value_or(0) == 0) return;
         const net::HostPort address = as_we_see(entry.host, entry.port, source);
+        hosts.add_reported(address, source);
         const auto has_address = [&](const fleet::Node* node) { return known_as(*node, address); };
         std::vector<fleet::Node>& nodes = kind == fleet::NodeKind::redis ? listed.nodes : listed.sentinels;
         if (std::ranges::none_of(state.processes(), has_address) && !any_known_as(nodes, address))
@@ -59,7 +60,7 @@ fleet::Instance listed_only_by_sentinels(const InstanceState& state) {
 // Adds each listed process that responds. A Sentinel of another instance's master is added to `owners` instead.
 bool add_remembered(Context& context, InstanceState& state, AddressOwners& owners) {
     model::compare_sentinels(state, owners.other_than(state));
-    std::vector<fleet::Instance> listed{listed_only_by_sentinels(state)};
+    std::vector<fleet::Instance> listed{listed_only_by_sentinels(state, context.known_hosts())};
     if (listed.front().nodes.empty() && listed.front().sentinels.empty()) return false;
     std::vector<Views> views(1);
     ask_views(context, listed, views);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "changes/executor/live_instance_client.h"
 #include "changes/lock/lease_lock.h"
+#include "changes/plan/addresses.h"
 #include "changes/plan/journal_lock.h"
 #include "changes/plan/lock_note.h"
 #include "changes/plan/same_system.h"
@@ -59,21 +60,6 @@ Error needs_own_command(const Recorded& recorded, Continue how) {
     error.cause = "the previous data was saved, and can be restored with a separate command";
     error.hint = recorded.undone_by;
     return error;
-}
-
-std::vector<net::HostPort> addresses_in(const std::vector<std::string>& names, uint16_t default_port) {
-    std::vector<net::HostPort> addresses;
-    for (const std::string& name : names)
-        // In a migration to Kubernetes the others are pods, "shop/redis-0".
-        if (const auto address = net::parse_host_port(name, default_port)) addresses.push_back(*address);
-    return addresses;
-}
-
-std::vector<net::HostPort> hosts_in(const Plan& plan) {
-    std::vector<std::string> names{plan.from, plan.to};
-    names.insert(names.end(), plan.others.begin(), plan.others.end());
-    names.push_back(plan.master);
-    return addresses_in(names, 6379);
 }
 
 // The flags that select the plan's instance. In a hint, they replace the target that the user typed.

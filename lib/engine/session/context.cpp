@@ -1,13 +1,14 @@
 #include "session/context.h"
 
-#include "base/input_text.h"
 #include "base/reasons.h"
 #include "base/text.h"
 #include "output/output.h"
 #include "redis/info_fields.h"
 #include "session/all_targets.h"
 #include "session/choice.h"
+#include "session/given_credentials.h"
 #include "session/membership.h"
+#include "session/migration_journals.h"
 #include "session/progress_timer.h"
 
 #include <fmt/core.h>
@@ -40,59 +41,6 @@ bool suggests_outdated_credentials(const Error& error) {
 
 kube::ConfigSources kubeconfig_sources(const Environment& environment) {
     return {.env = [&environment](const std::string& name) { return environment(name.c_str()); }};
-}
-
-Result<fleet::GivenLogin> given_login(const PasswordFlags& flags, const Environment& environment,
-                                      bool with_environment) {
-    fleet::GivenLogin login;
-    login.user = flags.user;
-    login.password_file = flags.file;
-    if (!flags.file.empty() || flags.from_stdin) {
-        TRY_ASSIGN(std::string text, flags.from_stdin ? text_of_stdin() : text_of_file(flags.file));
-        text = without_line_end(std::move(text));
-        if (text.empty())
-            return fail(ErrorCode::usage,
-                        fmt::format("{} contains no password", flags.from_stdin ? "stdin" : flags.file));
-        login.password = Secret(std::move(text));
-    }
-    if (!flags.secret.empty()) {
-        const size_t colon = flags.secret.find(':');
-        if (colon == 0 || colon == std::string::npos || colon + 1 == flags.secret.size())
-            return fail(ErrorCode::usage, fmt::format("invalid Secret reference '{}': expected NAME:KEY", flags.secret),
-                        {}, Hint::again("--password-secret", "redis:redis-password"));
-        login.secret = fleet::SecretRef{flags.secret.substr(0, colon), flags.secret.substr(colon + 1),
-                                        "flag --password-secret", false};
-    }
-    if (!flags.to_file.empty()) {
-        TRY_ASSIGN(std::string text, text_of_file(flags.to_file));
-        login.other = Secret(without_line_end(std::move(text)));
-        login.other_user = flags.to_user;
-    }
-    if (with_environment)
-        if (std::optional<std::string> value = environment("REDISCLI_AUTH"); value && !value->empty())
-            login.from_environment = Secret(std::move(*value));
-    return login;
-}
-
-Result<fleet::GivenTls> given_tls(const Globals& globals) {
-    fleet::GivenTls tls;
-    tls.enabled = globals.tls;
-    tls.options.server_name = globals.sni;
-    tls.options.insecure = globals.insecure;
-    tls.ca_file = globals.cacert;
-    tls.cert_file = globals.cert;
-    tls.key_file = globals.key;
-    if (!globals.cacert.empty()) {
-        TRY_ASSIGN(tls.options.ca_pem, text_of_file(globals.cacert));
-    }
-    if (!globals.cert.empty()) {
-        TRY_ASSIGN(tls.options.cert_pem, text_of_file(globals.cert));
-    }
-    if (!globals.key.empty()) {
-        TRY_ASSIGN(std::string key, text_of_file(globals.key));
-        tls.options.key_pem = Secret(std::move(key));
-    }
-    return tls;
 }
 
 }  // namespace
@@ -191,8 +139,10 @@ std::string Context::connection_name() const {
 Result<void> Context::wire() {
     auto wiring = std::make_unique<Wiring>();
     wiring->progress_timer.emplace(wiring->loop, messages());
-    TRY_ASSIGN(fleet::GivenLogin redis, given_login(globals_.redis, environment_, true));
-    TRY_ASSIGN(fleet::GivenLogin sentinel, given_login(globals_.sentinel, environment_, false));
+    TRY_ASSIGN(fleet::GivenLogin redis, given_redis_login(globals_, environment_));
+    TRY_ASSIGN(fleet::GivenLogin sentinel, given_login(globals_.sentinel, environment_));
+    known_hosts_.add_named(globals_.named_addresses);
+    if (redis.other || sentinel.other) migrate::recall_instances(globals_.hosts, environment_, known_hosts_);
     for (const auto& [flags, login] : {std::pair{&globals_.redis, &redis}, {&globals_.sentinel, &sentinel}})
         if (flags->from_stdin) from_stdin_ = *login->password;
     TRY_ASSIGN(fleet::GivenTls tls, given_tls(globals_));
@@ -215,7 +165,8 @@ Result<void> Context::wire() {
         wiring->others = &wiring->second_client.emplace(wiring->loop, std::move(config), globals_.request_timeout);
         TRY(wiring->others->authenticate());
     }
-    wiring->keyring.emplace(client, std::move(redis), std::move(sentinel), std::move(tls), wiring->others);
+    wiring->keyring.emplace(client, known_hosts_, std::move(redis), std::move(sentinel), std::move(tls),
+                            wiring->others);
     wiring->dialer.emplace(wiring->loop, client, globals_.via, wiring->others);
     wiring->fleet.emplace(*wiring->dialer, *wiring->keyring, connection_name());
     if (!operation_.empty()) wiring->fleet->keep_connections();
@@ -311,6 +262,7 @@ Result<void> Context::find_other(fleet::Found& found) {
     if (!other_.in_kubernetes()) {
         TRY_ASSIGN(const std::vector<net::HostPort> hosts, other_.addresses());
         TRY_ASSIGN(const std::vector<net::HostPort> sentinels, other_.sentinel_addresses());
+        for (const std::vector<net::HostPort>* addresses : {&hosts, &sentinels}) known_hosts_.add_to_second(*addresses);
         instances.push_back(std::move(fleet::take_hosts(hosts, sentinels, "").inventory.instances.front()));
         mark_as_other(instances.back(), "");
         return {};
@@ -459,6 +411,7 @@ void Context::add_system(fleet::OtherSystem other) {
     if (!two_systems_ && other.in_kubernetes() && !other.in_same_cluster()) wiring_.reset();
     other_ = std::move(other);
     two_systems_ = true;
+    known_hosts_.separate_instances();
 }
 
 void Context::add_hosts(const std::vector<net::HostPort>& hosts, const std::vector<net::HostPort>& sentinels) {

@@ -7,6 +7,7 @@
 #include "base/time.h"
 #include "fleet/finder.h"
 #include "fleet/fleet.h"
+#include "fleet/known_hosts.h"
 #include "fleet/other_system.h"
 #include "fleet/pipeline.h"
 #include "kube/login/config.h"
@@ -80,6 +81,9 @@ class Context {
     void add_system(fleet::OtherSystem other);
     bool has_two_systems() const { return two_systems_; }
     const fleet::OtherSystem& other_system() const { return other_; }
+
+    // Whoever learns where an address comes from records it here, before that address is asked.
+    fleet::KnownHosts& known_hosts() { return known_hosts_; }
 
     // For the next find(): this one of several, whatever was typed.
     void choose(const std::string& ns, const std::string& instance);
@@ -165,6 +169,7 @@ class Context {
     bool asked_ = false;  // since find()
     std::string kube_context_;
     fleet::OtherSystem other_;
+    fleet::KnownHosts known_hosts_;
     bool two_systems_ = false, tracks_changes_ = false;
     Secret from_stdin_;
     std::unique_ptr<Wiring> wiring_;

@@ -13,15 +13,16 @@
 
 namespace redisctl {
 
-// --password-file, --password-stdin and --password-secret, or the --sentinel-… ones; at most one of the three.
+// --password-file, --password-env, --password-stdin and --password-secret, or the --sentinel-… ones; at most one.
 struct PasswordFlags {
     std::string user;  // --user, --sentinel-user
     std::string file;
     bool from_stdin = false;
     std::string secret;  // NAME:KEY
-    // --to-user and --to-password-file, for servers that refuse the login above: a migration has two instances.
+    // --to-user and --to-password-file, for the second instance of a migration, or a node with another password.
     std::string to_user = {}, to_file = {};
-    bool given() const { return !file.empty() || from_stdin || !secret.empty(); }
+    std::string variable = {};  // --password-env
+    bool given() const { return !file.empty() || !variable.empty() || from_stdin || !secret.empty(); }
 };
 
 // The flags that every changing command has.
@@ -53,7 +54,8 @@ struct Globals {
     std::vector<std::string> nodes;
     std::vector<std::string> named_nodes;  // those, and the nodes in the command's own flags and arguments
     std::vector<net::HostPort> hosts, sentinels;
-    std::vector<net::HostPort> other_system;  // those of them that Context::add_hosts() added
+    std::vector<net::HostPort> other_system;     // those of them that Context::add_hosts() added
+    std::vector<net::HostPort> named_addresses;  // those that the user gave, not a server or a journal
     fleet::Via via = fleet::Via::automatic;
     bool without_kubernetes() const { return !hosts.empty() || !sentinels.empty(); }
 
@@ -61,7 +63,9 @@ struct Globals {
     PasswordFlags redis, sentinel;
     bool tls = false, insecure = false;
     std::string cacert, cert, key, sni;
-    std::optional<Millis> timeout;  // --timeout; without it 10 s for looking
+    bool uses_tls() const { return tls || insecure || !cacert.empty() || !cert.empty() || !sni.empty(); }
+    bool withholds_environment = false;  // from a named system that only -A has selected
+    std::optional<Millis> timeout;       // --timeout; without it 10 s for looking
 
     // The flags above as they were typed, for another run that is to go the same way. No password is ever among them.
     std::vector<std::string> typed;

@@ -1,12 +1,30 @@
 #include "session/migration_journals.h"
 
 #include "changes/executor/executor.h"
+#include "changes/plan/addresses.h"
+#include "fleet/finder.h"
 #include "session/journal_directory.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+#include <variant>
 
 namespace redisctl::migrate {
+
+namespace {
+
+// `migrate start` makes the new instance's Sentinels stop monitoring it, and can undo that.
+std::vector<std::string> new_sentinels_of(const changes::Plan& plan) {
+    std::vector<std::string> names;
+    if (plan.command != start_command) return names;
+    for (const changes::Step& step : plan.steps)
+        if (!step.undo.empty() && std::holds_alternative<changes::Monitor>(step.undo.front()))
+            names.push_back(step.node);
+    return names;
+}
+
+}  // namespace
 
 std::vector<changes::Recorded> recorded_migrations(const Environment& environment) {
     using namespace changes;
@@ -17,6 +35,28 @@ std::vector<changes::Recorded> recorded_migrations(const Environment& environmen
                change.outcome == outcome_name(Outcome::refused);
     });
     return journals;
+}
+
+void recall_instances(const std::vector<net::HostPort>& hosts, const Environment& environment,
+                      fleet::KnownHosts& known) {
+    if (hosts.size() < 2) return;
+    for (const changes::Recorded& migration : recorded_migrations(environment)) {
+        const changes::Plan& plan = migration.plan;
+        const std::vector<net::HostPort> new_nodes = changes::addresses_in(plan.new_nodes, 6379);
+        std::vector<net::HostPort> old_nodes = changes::hosts_in(plan);
+        std::erase_if(old_nodes, [&](const net::HostPort& host) { return std::ranges::contains(new_nodes, host); });
+        const auto has_one_of = [&](const auto& nodes) {
+            return std::ranges::find_first_of(hosts, nodes) != hosts.end();
+        };
+        // The target's own flags take precedence over an earlier migration in the other direction.
+        const bool is_reversed = std::ranges::any_of(old_nodes, [&](const net::HostPort& host) {
+            return known.is_of_second(fleet::host_node(host, fleet::NodeKind::redis));
+        });
+        if (!has_one_of(new_nodes) || !has_one_of(old_nodes) || is_reversed) continue;
+        known.separate_instances();
+        known.add_to_second(new_nodes);
+        known.add_to_second(changes::addresses_in(new_sentinels_of(plan), 26379));
+    }
 }
 
 Hint::Words flags_of(const fleet::OtherSystem& system) {

@@ -4,6 +4,7 @@
 #include "base/environment.h"
 #include "base/hint.h"
 #include "changes/plan/journal.h"
+#include "fleet/known_hosts.h"
 #include "fleet/other_system.h"
 
 #include <vector>
@@ -16,6 +17,11 @@ inline constexpr const char *start_command = "migrate start", *switch_command = 
 
 // The changes of all migrations that were not undone, newest first.
 std::vector<changes::Recorded> recorded_migrations(const Environment& environment);
+
+// If `hosts` has nodes of both instances of a recorded migration, tells `known` which addresses are the new one's.
+// `resume` and the hints of a migration name both instances with --host.
+void recall_instances(const std::vector<net::HostPort>& hosts, const Environment& environment,
+                      fleet::KnownHosts& known);
 
 // "--to-namespace new --to-instance valkey"; empty for hosts.
 Hint::Words flags_of(const fleet::OtherSystem& system);

@@ -29,7 +29,7 @@ clients::UpstreamNode node_of(const Context& context, const fleet::Node& node, c
         if (out.stays || node.address.host.empty()) out.address.host = node.dns_name;
     }
     const Globals& globals = context.globals();
-    out.tls = node.tls.enabled || globals.tls;
+    out.tls = node.tls.enabled || globals.uses_tls();
     out.tls_name = !globals.sni.empty() ? globals.sni : node.dns_name;
     return out;
 }

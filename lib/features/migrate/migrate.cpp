@@ -441,7 +441,7 @@ class Migration {
         return source.has_value() != target.has_value() || (source && !(source->password == target->password));
     }
 
-    // A pod's spec names its password. A password from a flag is offered to both instances, so its owner is unknown.
+    // A pod's spec names its password. A password from a flag may be that of another user.
     bool knows_both_passwords() const {
         const bool by_flag = context_.in_kubernetes() && context_.globals().redis.given();
         return !node(sides_.target).pod.empty() && !by_flag && login_at(sides_.source) && login_at(sides_.target);

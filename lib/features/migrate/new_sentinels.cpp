@@ -50,6 +50,7 @@ Result<std::vector<changes::Check>> check_new_sentinels(Context& context, const 
     std::vector<fleet::Node> sentinels;
     for (const changes::Monitor& monitor : monitors) {
         TRY_ASSIGN(fleet::Node sentinel, sentinel_called(state, monitor.node));
+        if (sentinel.pod.empty()) context.known_hosts().add_to_second({sentinel.address});
         sentinels.push_back(std::move(sentinel));
     }
     std::vector<fleet::Call> calls;

@@ -15,6 +15,7 @@ namespace {
 // After the switch the Sentinels name the new master, and only the journal knows the old one.
 Result<net::HostPort> source_by_sentinels(Context& context) {
     Context plain("migrate", context.globals(), context);
+    plain.known_hosts() = context.known_hosts();
     TRY_ASSIGN(const Observation seen, observe::roles(plain));
     const changes::SystemId system = identify(plain, seen.state());
     std::string source = seen.state().masters.agreed;
@@ -41,6 +42,12 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
     Places places;
     if (target.in_kubernetes()) places.to_instance = flags_of(target);
     TRY_ASSIGN(const std::vector<net::HostPort> hosts, target.addresses());
+    TRY_ASSIGN(const std::vector<net::HostPort> sentinels, target.sentinel_addresses());
+    context.known_hosts().separate_instances();
+    for (const std::vector<net::HostPort>* addresses : {&hosts, &sentinels}) {
+        context.known_hosts().add_named(*addresses);
+        context.known_hosts().add_to_second(*addresses);
+    }
     if (!hosts.empty()) places.target = hosts.front();
     if (context.globals().without_kubernetes()) {
         if (context.globals().hosts.empty()) {
@@ -49,7 +56,6 @@ Result<Places> places_of(Context& context, const fleet::OtherSystem& target) {
         }
         places.source = context.globals().hosts.front();
         if (places.target) {
-            TRY_ASSIGN(const std::vector<net::HostPort> sentinels, target.sentinel_addresses());
             context.add_hosts(hosts, sentinels);
             context.add_system({});
             return places;

@@ -47,7 +47,7 @@ TemporaryServer::TemporaryServer(Context& context, kube::TemporaryServer wanted,
       model_(std::move(model)),
       password_(new_password(32)),
       // Use a separate keyring: credentials from flags are meant for the user's servers.
-      keyring_(context.client(), {}, {}, {}),
+      keyring_(context.client(), hosts_, {}, {}, {}),
       fleet_(context.dialer(), keyring_, "redisctl:" + wanted_.operation) {
     wanted_.name = "redisctl-restore-" + lower(wanted_.operation);
     wanted_.command = {program_of(note), kube::settings_path};

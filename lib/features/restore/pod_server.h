@@ -59,6 +59,7 @@ class TemporaryServer {
     kube::TemporaryServer wanted_;
     const std::string model_;
     Secret password_;
+    fleet::KnownHosts hosts_;
     fleet::Keyring keyring_;
     fleet::Fleet fleet_;
     fleet::Node node_;

@@ -1,7 +1,6 @@
 #include "fleet/keyring.h"
 
 #include "base/input_text.h"
-#include "base/reasons.h"
 #include "base/text.h"
 #include "fleet/pod_secrets.h"
 #include "kube/config_files.h"
@@ -66,9 +65,11 @@ bool must_wait(kube::Fetch& fetch, net::Task& waiter) {
 
 }  // namespace
 
-Keyring::Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls, kube::Client* others)
+Keyring::Keyring(kube::Client* client, KnownHosts& hosts, GivenLogin redis, GivenLogin sentinel, GivenTls tls,
+                 kube::Client* others)
     : client_(client),
       others_(others),
+      hosts_(hosts),
       redis_(std::move(redis)),
       sentinel_(std::move(sentinel)),
       tls_(std::move(tls)) {}
@@ -113,6 +114,20 @@ std::optional<std::optional<SecretRef>> Keyring::secret_for(const Node& node, ne
     return named;
 }
 
+bool Keyring::uses_other(const Node& node) const {
+    if (!given(node).other) return false;
+    return hosts_.has_two_instances() ? hosts_.is_of_second(node)
+                                      : refused_first_.contains(net::to_string(node.address));
+}
+
+bool Keyring::takes_given_login(const Node& node) const {
+    if (!trusted_ || uses_other(node)) return false;
+    if (!node.of_other_system || node.pod.empty()) return true;
+    const bool names_password = node.password || !node.spelled_password.empty() || !node.other_secrets.empty() ||
+                                node.labels.contains(std::string(kube::failover_label));
+    return !names_password;
+}
+
 std::optional<SecretRef> Keyring::secret_of(const Node& node) const {
     if (node.ns.empty() || !client_of(node)) return std::nullopt;
     if (trusted_ && !node.of_other_system && given(node).secret) return given(node).secret;
@@ -120,7 +135,8 @@ std::optional<SecretRef> Keyring::secret_of(const Node& node) const {
 }
 
 const std::string& Keyring::user_of(const Node& node) const {
-    const bool names_own_user = node.of_other_system && !node.acl_user.empty();
+    // With a password flag, --user belongs to that password.
+    const bool names_own_user = node.of_other_system && (!node.acl_user.empty() || given(node).password);
     return trusted_ && !given(node).user.empty() && !names_own_user ? given(node).user : node.acl_user;
 }
 
@@ -205,11 +221,11 @@ bool Keyring::try_next_reading(const Node& node) {
 Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter) {
     using Answer = Result<std::optional<redis::Login>>;
     const GivenLogin& flags = given(node);
+    in_use_.erase(node_key(node));
     if (uses_other(node))
         return Answer(redis::Login{flags.other_user.empty() ? flags.user : flags.other_user, *flags.other, true});
-    in_use_.erase(node_key(node));
     // One of the two instances of a migration may have no password.
-    if (trusted_ && flags.password && !beside_hosts(node))
+    if (takes_given_login(node) && flags.password && !beside_hosts(node))
         return Answer(redis::Login{flags.user, *flags.password, flags.other.has_value()});
 
     const std::optional<std::optional<SecretRef>> named = secret_for(node, waiter);
@@ -244,7 +260,7 @@ Keyring::PendingLogin Keyring::first_choice(const Node& node, net::Task& waiter)
     };
     if (!node.spelled_password.empty()) return from_variable(node.acl_user, node.spelled_password);
     // As redis-cli: a node that has no password set is asked without one.
-    if (trusted_ && flags.from_environment) return from_variable(flags.user, *flags.from_environment);
+    if (takes_given_login(node) && flags.from_environment) return from_variable(flags.user, *flags.from_environment);
     return Answer(std::optional<redis::Login>());
 }
 
@@ -281,37 +297,20 @@ bool Keyring::try_next(const Node& node) {
     }
     if (try_next_reading(node)) return true;
     const GivenLogin& flags = given(node);
-    const bool chosen =
-        trusted_ && ((flags.password && !beside_hosts(node)) || (flags.secret && !node.of_other_system));
+    const bool has_flag = (flags.password && !beside_hosts(node)) || (flags.secret && !node.of_other_system);
+    const bool chosen = uses_other(node) || (takes_given_login(node) && has_flag);
     if (!chosen && !node.other_secrets.empty() && client_of(node)) {
         Search& search = searches_[node_key(node)];
         if (!search.exhausted && search.refusals++ <= most_candidates) return true;
     }
-    return trusted_ && flags.other && refused_first_.insert(net::to_string(node.address)).second;
+    if (!trusted_ || !flags.other) return false;
+    if (hosts_.has_two_instances()) return hosts_.try_other_instance(node);
+    return refused_first_.insert(net::to_string(node.address)).second;
 }
 
 void Keyring::forget(net::Task& waiter) {
     for (auto& [name, lookup] : secrets_) lookup.fetch->forget(&waiter);
     for (auto& [name, lookup] : failovers_) lookup.fetch->forget(&waiter);
-}
-
-void Keyring::explain_rejection(const Node& node, Error& error) const {
-    const GivenLogin& flags = given(node);
-    const bool is_withheld = !trusted_ && (flags.password || flags.secret);
-    if (is_withheld && error.code == ErrorCode::unauthenticated) {
-        if (error.reason == "NOAUTH") error.message = "the node needs a password, but none was found";
-        error.hint =
-            "a login from the flags is used only if one instance is selected: " + Hint::again("--instance", "NAME");
-    }
-    if (error.reason != reasons::wrongpass || !trusted_) return;
-    // The default hint suggests the flags, which is no help to someone who has used one.
-    const std::string user = node.kind == NodeKind::sentinel ? "check --sentinel-user" : "check --user";
-    if (flags.secret && !flags.password) error.hint = user + ", and the password in Secret " + flags.secret->name;
-    if (!flags.password || flags.password_file.empty()) return;
-    error.hint = user + ", and the password in " + flags.password_file;
-    const std::string_view password = flags.password->reveal();
-    if (trim(password) == password) return;
-    error.hint = fmt::format("remove the whitespace before or after the password in {}", flags.password_file);
 }
 
 const SecretRef* Keyring::secret_in_use(const Node& node) const {
@@ -339,7 +338,7 @@ bool Keyring::drops_line_break(const Node& node) const {
 }
 
 std::string Keyring::password_source(const Node& node) const {
-    if (trusted_ && given(node).password) return "flag";
+    if (uses_other(node) || (takes_given_login(node) && given(node).password)) return "flag";
     const auto used = in_use_.find(node_key(node));
     if (used != in_use_.end() && is_config_map(used->second))
         return fmt::format("{} ({})", used->second.name, used->second.why);
@@ -347,7 +346,7 @@ std::string Keyring::password_source(const Node& node) const {
         return fmt::format("Secret {}{}{} ({}){}", ref->name, ref->key.empty() ? "" : ":", ref->key, ref->why,
                            drops_line_break(node) ? ", without its final line break" : "");
     if (!node.spelled_password.empty()) return "the pod's spec";
-    if (trusted_ && given(node).from_environment) return "REDISCLI_AUTH";
+    if (takes_given_login(node) && given(node).from_environment) return "REDISCLI_AUTH";
     return "none";
 }
 

@@ -4,9 +4,11 @@
 // container references, unless a flag chose the password. What a flag or the environment gives is offered only to hosts
 // that the user named, or when exactly one instance is selected: never to a stranger's Redis. A stored value that
 // ends in a line break has several readings (pod_secrets.h), which are tried before any other Secret.
+// Of two instances, the second gets the first's password only if it has none of its own.
 #pragma once
 
 #include "base/result.h"
+#include "fleet/known_hosts.h"
 #include "fleet/node.h"
 #include "fleet/pod_secrets.h"
 #include "kube/client.h"
@@ -27,24 +29,28 @@ namespace redisctl::fleet {
 // One kind of node's flags: --user, --password-file, --password-stdin, --password-secret; or the --sentinel-… ones.
 struct GivenLogin {
     std::string user;
-    std::optional<Secret> password;          // from a file or stdin
+    std::optional<Secret> password;          // from a file, a variable or stdin
     std::optional<SecretRef> secret;         // --password-secret NAME:KEY
     std::optional<Secret> from_environment;  // REDISCLI_AUTH
-    std::optional<Secret> other;             // --to-password-file, for those who refuse all of these
+    std::optional<Secret> other;             // --to-password-file: see Keyring::uses_other
     std::string password_file = {};          // of `password`
     std::string other_user = {};             // of `other`; empty: `user`
+    std::string withheld_from = {};          // the named system that does not get REDISCLI_AUTH, although it is set
 };
 
 struct GivenTls {
-    bool enabled = false;     // --tls
+    bool enabled = false;     // --tls, or a certificate flag
     net::TlsOptions options;  // --cacert --cert --key --sni --insecure
     std::string ca_file = {}, cert_file = {}, key_file = {};
+    bool is_implied = false;  // only a certificate flag has enabled it
 };
 
 class Keyring {
   public:
     // client: nullptr without Kubernetes. `others`: for the pods of the other system of a migration.
-    Keyring(kube::Client* client, GivenLogin redis, GivenLogin sentinel, GivenTls tls, kube::Client* others = nullptr);
+    Keyring(kube::Client* client, KnownHosts& hosts, GivenLogin redis, GivenLogin sentinel, GivenTls tls,
+            kube::Client* others = nullptr);
+    const KnownHosts& hosts() const { return hosts_; }
     // The user named these nodes, or exactly one instance is selected: what the flags and the environment give may be
     // offered.
     void trust_nodes(bool trusted) { trusted_ = trusted; }
@@ -57,7 +63,9 @@ class Keyring {
     // The node has refused what login() gave. From now on that gives the next password; false: there is none left.
     bool try_next(const Node& node);
     bool was_refused_by(const Node& node) const { return refusing_.contains(node_key(node)); }
-    bool uses_other(const Node& node) const { return refused_first_.contains(net::to_string(node.address)); }
+    // Whether the node gets --to-password-file: it is of the second instance, or is of the only one and has refused
+    // its password.
+    bool uses_other(const Node& node) const;
 
     // Reads all files and Secrets again, and returns whether one has changed. What cannot be read keeps its value.
     // A node that refuses its new password is offered the previous one, because pods restart one at a time.
@@ -122,6 +130,8 @@ class Keyring {
     kube::Client* client_of(const Node& node) const { return node.of_other_system ? others_ : client_; }
     // A pod to which plain hosts move: the flags are meant for those, and it names its own password and certificates.
     bool beside_hosts(const Node& node) const { return client_ == nullptr && !node.pod.empty(); }
+    // Whether --password-file, --password-secret and REDISCLI_AUTH may be offered to the node.
+    bool takes_given_login(const Node& node) const;
     Lookup& look_up(const Node& node, const std::string& name);
     // The Secret to read; nullopt while the CR that names it is under way, an empty one when none is named anywhere.
     std::optional<std::optional<SecretRef>> secret_for(const Node& node, net::Task& waiter);
@@ -131,6 +141,7 @@ class Keyring {
     const std::string& user_of(const Node& node) const;
 
     kube::Client *client_, *others_;
+    KnownHosts& hosts_;
     GivenLogin redis_, sentinel_;
     GivenTls tls_;
     bool trusted_ = false;

@@ -5,9 +5,12 @@
 #include "fleet/command_trace.h"
 #include "kube/api_error.h"
 #include "net/tls_stream.h"
+#include "redis/login_probe.h"
 
 #include <fmt/core.h>
 #include <sys/socket.h>
+
+#include <utility>
 
 namespace redisctl::fleet {
 
@@ -35,15 +38,48 @@ Result<void> Line::pump(std::span<const redis::Request> questions) {
         stream_ = dialer_.dial(node_, **tls, connect_deadline_);
         stream_->set_owner(&owner_);
     }
-    if (!connection_) {
-        if (login_) {
-            connection_.emplace(login_, client_name_);
-        } else if (const auto login = keyring_.login(node_, owner_)) {
-            if (!*login) return fail(explain_login_error(login->error()));
-            connection_.emplace(**login, client_name_);
-        }
-        if (connection_) connection_->ask(questions, out);
+    if (!connection_ && !probe_) TRY(begin_login(questions));
+    Result<void> transferred = transfer();
+    if (!probe_ || in.empty()) return transferred;
+    // A server that accepts no clients sends its error and disconnects.
+    TRY(read_probe(questions));
+    return transferred && connection_ ? transfer() : transferred;
+}
+
+Result<void> Line::begin_login(std::span<const redis::Request> questions) {
+    std::optional<redis::Login> login = login_;
+    if (!login) {
+        auto found = keyring_.login(node_, owner_);
+        if (!found) return {};
+        if (!*found) return fail(explain_login_error(found->error()));
+        login = std::move(**found);
     }
+    const bool is_named = keyring_.hosts().is_named(node_) && !dialer_.is_redirected(node_);
+    if (login && node_.pod.empty() && !is_named) {
+        probe_.emplace(std::move(*login));
+        out += redis::encode({"PING"});
+    } else {
+        log_in(std::move(login), questions);
+    }
+    return {};
+}
+
+Result<void> Line::read_probe(std::span<const redis::Request> questions) {
+    probe_->decoder.feed(std::exchange(in, {}));
+    TRY_ASSIGN(const std::optional<redis::Value> reply, probe_->decoder.next());
+    if (!reply) return {};
+    TRY_ASSIGN(std::optional<redis::Login> login, redis::login_after_ping(*reply, probe_->login));
+    probe_.reset();
+    log_in(std::move(login), questions);
+    return {};
+}
+
+void Line::log_in(std::optional<redis::Login> login, std::span<const redis::Request> questions) {
+    connection_.emplace(std::move(login), client_name_);
+    connection_->ask(questions, out);
+}
+
+Result<void> Line::transfer() {
     if (!denial_) {
         Result<void> pumped = trace_ ? pump_traced() : stream_->pump(out, in);
         if (pumped || pumped.error().code != ErrorCode::forbidden) return pumped;

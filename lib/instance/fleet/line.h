@@ -1,5 +1,5 @@
-// One connection to one node, and how it is opened: what the keyring knows, the dial, the login with the first
-// questions in one write. What is said on it is its owner's affair.
+// Opens one connection to one node: dials, and sends the login with the first requests in one write. An address that
+// redisctl has discovered on plain hosts must first answer a PING as Redis. The owner handles everything later.
 #pragma once
 
 #include "fleet/dialer.h"
@@ -37,6 +37,8 @@ class Line {
     bool connected() const { return stream_ && stream_->connected(); }
     // Whether a port-forward is still being opened. A TLS handshake through an open one waits for the server instead.
     bool awaits_tunnel() const;
+    // Whether the password's Secret is still being read.
+    bool awaits_password() const { return connected() && !connection_ && !probe_; }
     bool encrypted() const { return encrypted_; }
     net::Interest interest() const { return stream_ && !denial_ ? stream_->interest(!out.empty()) : net::Interest{}; }
     Deadline connect_deadline() const { return connect_deadline_; }
@@ -49,6 +51,15 @@ class Line {
     std::string out, in;
 
   private:
+    struct Probe {
+        redis::Login login;
+        redis::Decoder decoder = {};
+    };
+
+    Result<void> begin_login(std::span<const redis::Request> questions);
+    Result<void> read_probe(std::span<const redis::Request> questions);
+    void log_in(std::optional<redis::Login> login, std::span<const redis::Request> questions);
+    Result<void> transfer();
     Result<void> pump_traced();
     Error explain_login_error(Error error) const;
 
@@ -60,6 +71,7 @@ class Line {
     net::Task& owner_;
     std::optional<redis::Login> login_;
     std::unique_ptr<net::Stream> stream_;
+    std::optional<Probe> probe_;  // while the login waits for the reply to PING
     std::optional<redis::Connection> connection_;
     std::unique_ptr<CommandTrace> trace_;  // only with -vv
     std::optional<Error> denial_;          // of the port-forward, until the Secret's answer has come too

@@ -34,7 +34,7 @@ class Link final : public net::Task {
 
     bool connected() const { return line_.connected(); }
     bool awaits_tunnel() const { return line_.awaits_tunnel(); }
-    bool awaits_password() const { return connected() && !line_.connection(); }
+    bool awaits_password() const { return line_.awaits_password(); }
     // Of the first hop, which is the API server for a port-forward.
     bool is_retransmitting() const { return net::is_retransmitting(line_.interest().fd); }
     // Idle and, as far as one can know, still open: it may be asked again.

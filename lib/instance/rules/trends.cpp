@@ -111,12 +111,12 @@ bool has_reconnecting_links(const InstanceState& state) {
     });
 }
 
-// A replica begins each handshake with a PING before AUTH (redis src/replication.c syncWithMaster).
+// A replica sends a PING before its AUTH (redis src/replication.c syncWithMaster), and so does redisctl at a host that
+// it has discovered. Only the first sample has the statistics of commands.
 int64_t rejections_of_clients(const SampledNode& at, std::string_view field) {
     const int64_t count = sampled_value(at.samples.back(), field);
     if (field != "errorstat_NOAUTH") return count;
-    const int64_t refused_pings = redis::statistic_of(at.samples.back().info, "cmdstat_ping", "rejected_calls");
-    return count - std::min(refused_pings, at.latest("sync_full") + at.latest("sync_partial_ok"));
+    return count - redis::statistic_of(at.samples.front().info, "cmdstat_ping", "rejected_calls");
 }
 
 std::optional<Trend> rejected_requests(const SampledNode& at) {

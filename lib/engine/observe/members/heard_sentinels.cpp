@@ -60,6 +60,7 @@ Result<bool> hear_sentinels(Context& context, const std::vector<const fleet::Nod
         };
         names.emplace(i, hello.master_name);
         if (std::ranges::any_of(known, is_it)) return true;
+        context.known_hosts().add_reported(at, *nodes[i]);
         if (std::ranges::find(heard, at) == heard.end()) heard.push_back(at);
         return true;
     }));

@@ -23,9 +23,15 @@ void remember(fleet::Instance& instance, const net::HostPort& address) {
     instance.nodes.back().remembered = true;
 }
 
-std::optional<net::HostPort> address_of(const redis::Remembered& reported, const fleet::Node& speaker) {
-    if (reported.host.empty() || reported.port.value_or(0) == 0) return std::nullopt;
-    return as_we_see(reported.host, reported.port, speaker);
+// `reply` answers SENTINEL SLAVES or SENTINEL SENTINELS.
+std::vector<net::HostPort> addresses_listed_in(const redis::Value& reply, const fleet::Node& speaker) {
+    std::vector<net::HostPort> addresses;
+    const auto entries = redis::parse_sentinel_replicas(reply);
+    if (!entries) return addresses;
+    for (const redis::Remembered& entry : *entries)
+        if (!entry.host.empty() && entry.port.value_or(0) != 0)
+            addresses.push_back(as_we_see(entry.host, entry.port, speaker));
+    return addresses;
 }
 
 // The master address that most Sentinels monitor; nullopt if there is no such address. A Sentinel that monitors another
@@ -110,15 +116,15 @@ void RememberedNodes::ask_sentinels(fleet::Instance& instance, Views& views) {
     for (size_t i = 0; i < outcomes.size(); i++) {
         if (!outcomes[i].replies || outcomes[i].replies->size() != 2) continue;
         const fleet::Node& speaker = *calls[i].node;
-        if (const auto replicas = redis::parse_sentinel_replicas(outcomes[i].replies->front()))
-            for (const redis::Remembered& reported : *replicas)
-                if (const auto address = address_of(reported, speaker)) remember(instance, *address);
-        if (const auto sentinels = redis::parse_sentinel_replicas(outcomes[i].replies->back()))
-            for (const redis::Remembered& reported : *sentinels)
-                if (const auto address = address_of(reported, speaker);
-                    address && !any_known_as(instance.sentinels, *address) &&
-                    !any_known_as(others.front().sentinels, *address))
-                    others.front().sentinels.push_back(fleet::host_node(*address, fleet::NodeKind::sentinel));
+        for (const net::HostPort& address : addresses_listed_in(outcomes[i].replies->front(), speaker)) {
+            context_.known_hosts().add_reported(address, speaker);
+            remember(instance, address);
+        }
+        for (const net::HostPort& address : addresses_listed_in(outcomes[i].replies->back(), speaker)) {
+            context_.known_hosts().add_reported(address, speaker);
+            if (!any_known_as(instance.sentinels, address) && !any_known_as(others.front().sentinels, address))
+                others.front().sentinels.push_back(fleet::host_node(address, fleet::NodeKind::sentinel));
+        }
     }
 
     std::vector<Views> answers(1);

@@ -20,6 +20,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -208,6 +209,14 @@ void drop_protected_aliases(fleet::Instance& instance, Views& views, size_t name
     }
 }
 
+// Whether one of two instances replicates from the other, and so has no master among the nodes that have answered.
+bool are_instances_linked(const fleet::KnownHosts& hosts, const fleet::Instance& instance, const Views& views) {
+    std::map<bool, bool> has_master;
+    for (size_t i = 0; i < instance.nodes.size(); i++)
+        if (views.nodes[i]) has_master[hosts.is_of_second(instance.nodes[i])] |= views.nodes[i]->role == Role::master;
+    return std::ranges::contains(has_master | std::views::values, false);
+}
+
 void drop_silent_aliases(Context& context, fleet::Instance& instance, Views& views, size_t named) {
     const auto responds = [](const Result<redis::NodeView>& view) { return view.has_value(); };
     if (std::all_of(views.nodes.begin() + static_cast<std::ptrdiff_t>(named), views.nodes.end(), responds)) return;
@@ -256,9 +265,12 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         }
         for (size_t i = 0; i < instance.nodes.size(); i++) {
             if (!views.front().nodes[i]) continue;
-            for (net::HostPort& address : reported_by(*views.front().nodes[i], instance.nodes[i]))
+            for (net::HostPort& address : reported_by(*views.front().nodes[i], instance.nodes[i])) {
+                context.known_hosts().add_reported(address, instance.nodes[i]);
                 addresses.push_back(std::move(address));
+            }
         }
+        context.known_hosts().set_linked(are_instances_linked(context.known_hosts(), instance, views.front()));
         const size_t before = instance.nodes.size();
         for (const net::HostPort& address : addresses)
             if (!any_known_as(instance.nodes, address))
