@@ -110,14 +110,14 @@ for each in (INSTALLED, *VERSIONS):
 
 class LocalServers(Versions):
     def test_the_servers_of_the_image_restore_a_recording_to_its_own_version(self):
-        self.check_image("8.8", "valkey-9", recorded=("7.0", "7.4", "8.0", "8.6", "8.8", "valkey-8.1", "valkey-9"))
+        self.check_image("8.8", "valkey-9", recorded=(INSTALLED, "7.4", "8.0", "8.6", "8.8", "valkey-8.1", "valkey-9"))
 
     def test_also_with_its_newest_servers(self):
         recorded = "8.6", "8.8", NEWEST_REDIS, "valkey-8.1", "valkey-9", NEWEST_VALKEY
         self.check_image(NEWEST_REDIS, NEWEST_VALKEY, recorded=recorded)
 
     def check_image(self, redis: str, valkey: str, recorded: tuple) -> None:
-        stand_ins = {"redis:7.0": "7.0", "redis:7.4": "7.4", "redis:8.2": "8.0", "redis:8.12": redis,
+        stand_ins = {"redis:7.4-bookworm": "7.4", "redis:8.2-bookworm": "8.0", "redis:8.12": redis,
                      "valkey/valkey:9.2": valkey}
         for version in recorded:
             with self.separate_case(version=version):

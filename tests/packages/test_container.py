@@ -3,15 +3,14 @@
 The first stage is the README's build. `image` builds the image, and runs manifests from it.
 """
 import re
+import shutil
 import subprocess
 import unittest
-from pathlib import Path
 
 from dockerfile import image_servers, stages
 from packing import BUILD, SOURCE, folder, tool
 from program import REDISCTL, VERSION, environment
 from roots import Root
-from versions import program
 
 MANIFESTS = SOURCE / "docs" / "kubernetes"
 
@@ -25,18 +24,31 @@ class Container(unittest.TestCase):
         self.assertTrue(commands[3].startswith("cd build/release && cpack -G DEB"))
         self.assertIn("cpack -G 'DEB;TGZ'", (SOURCE / "packaging" / "pack").read_text())
 
+    def test_the_newest_servers_run_on_debian_12(self):
+        """Debian 13's own servers take the place of the makers'."""
+        [stage] = [one for one in stages() if one[0][1].endswith(" AS newest")]
+        install, bundle = (rest for word, rest in stage if word == "RUN")
+        servers = [path for path in image_servers() if "/lib/" in path]
+        self.assertEqual(len(servers), 2)
+        with Root("trixie") as new, Root("bookworm") as old:
+            new.run("sh", "-c", f"{install} redis-server valkey-server")
+            for path in servers:
+                new.run("install", "-D", f"/usr/bin/{path.rpartition('/')[2]}", path)
+            new.run("sh", "-c", bundle)
+            shutil.copytree(new.folder / "opt/servers", old.folder / "opt/servers")
+            for path in servers:
+                self.assertIn(" server v=", old.run(path.replace("/lib/", "/bin/"), "--version").stdout)
+
     def test_the_last_stage_makes_a_root_in_which_it_runs_as_nobody(self):
         last = dict(stages()[-1])
-        self.assertEqual(last["FROM"], "debian:13-slim")
+        self.assertEqual(last["FROM"], "debian:12-slim")
         user = last["USER"].split(":")[0]
-        with Root("trixie") as root, folder() as place:
+        with Root("bookworm") as root, folder() as place:
             tool("cpack", "-G", "DEB", "-B", place)
             (root.folder / "tmp/packages").mkdir()
             package, = place.glob("*.deb")
             root.put(package, f"/tmp/packages/{package.name}")
-            for path in image_servers():
-                (root.folder / path.lstrip("/")).parent.mkdir(parents=True)
-                root.put(Path(program()[0]).resolve(), path)
+            (root.folder / "opt/servers").mkdir()
             for word, rest in stages()[-1]:
                 if word == "RUN":
                     root.run("sh", "-c", rest)

@@ -21,7 +21,7 @@ def stages(file: Path = DOCKERFILE) -> list:
 
 
 def image_servers() -> dict[str, str]:
-    """The makers' image that each server comes from, by the server's path in the image."""
+    """The makers' image that each server comes from, by the path to which the Dockerfile copies it."""
     arguments = dict(re.findall(r"^ARG (\w+)=(.*)", DOCKERFILE.read_text(), re.MULTILINE))
     images = {name: Template(image).substitute(arguments)
               for image, _, name in (stage[0][1].partition(" AS ") for stage in stages())}
@@ -32,7 +32,7 @@ def image_servers() -> dict[str, str]:
 def image_path(root: Path, stand_ins: dict[str, str]) -> str:
     """The image's PATH, with its servers below `root`. `stand_ins`: the tests' version for each makers' image."""
     for path, image in image_servers().items():
-        script = root / path.lstrip("/")
+        script = root / path.lstrip("/").replace("/lib/", "/bin/")
         script.parent.mkdir(parents=True)
         script.write_text(f'#!/bin/sh\nexec {shlex.join(program(stand_ins[image]))} "$@"\n')
         script.chmod(0o755)
