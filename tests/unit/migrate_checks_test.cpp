@@ -47,9 +47,11 @@ TEST_CASE("The target of a migration is a master with enough databases") {
     CHECK(one.check("target-master") == "block: replica");
 }
 
-TEST_CASE("An unknown pair of versions is refused unless it is overridden") {
+TEST_CASE("An unknown later target passes, and an unknown later source only with an override") {
     MigrationCase one;
     one.world.view("redis-1").version = "12.0.0";
+    CHECK(one.check("format").starts_with("ok"));
+    one.world.view("redis-0").version = "13.0.0";
     std::vector<changes::Check> checks = migrate::start_checks({one.world.state, one.sides, one.lacking});
     CHECK(verdict(checks, "format").starts_with("unknown"));
     CHECK(migrate::override_start_checks(checks, {"format"}));

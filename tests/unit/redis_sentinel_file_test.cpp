@@ -41,7 +41,7 @@ TEST_CASE("a sentinel.conf has what was told, and not what it found out") {
         list({text("user default on nopass ~* &* +@all"), text("port 1")}));
     REQUIRE(settings);
     CHECK(sentinel_file(*settings, Passwords::left_out) ==
-          "loglevel notice\n# sentinel sentinel-pass (hidden)\nuser default on nopass ~* &* +@all\n"
+          "loglevel notice\n# sentinel sentinel-pass (hidden)\nuser default on nopass ~* &* +@all\n# port 1\n"
           "sentinel monitor \"a \\\"b\\\"\" 10.0.0.1 6379 2\nsentinel parallel-syncs \"a \\\"b\\\"\" 1\n");
     CHECK(sentinel_file(*settings, Passwords::kept).find("\nsentinel sentinel-pass x\n") != std::string::npos);
     CHECK(not_told(*settings) == std::vector<std::string>{"auth-pass", "auth-user", "rename-command"});

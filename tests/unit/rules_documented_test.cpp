@@ -48,7 +48,8 @@ TEST_CASE("Every code that a finding can have is explained, and no other") {
         "drain_findings.cpp",     "hardening_findings.cpp", "saved_writes.cpp",
         "address_findings.cpp",   "unsaved_writes.cpp",     "hand_over.cpp",
         "lost_writes.cpp",        "rotation_findings.cpp",  "accepted_findings.cpp",
-        "protection.cpp",         "guard_alarms.cpp",       "initial_master_findings.cpp"};
+        "protection.cpp",         "guard_alarms.cpp",       "initial_master_findings.cpp",
+        "hook_client.cpp"};
     std::set<std::string> codes;
     for (const char* folder : {"lib", "commands"})
         for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder)) {

@@ -312,8 +312,8 @@ std::vector<FindingCode> instance_finding_codes() {
          {"redisctl harden", "redisctl harden --apply"}},
         {"HOOKS_OUTDATED",
          warning,
-         "a hardened TLS release has the hooks of an older redisctl, which may promote no pod in an image of Redis 8.12 "
-         "or later",
+         "a hardened TLS release has the hooks of an older redisctl, which may promote no pod in an image of "
+         "Redis 8.12 or later",
          "print and deploy the values again before you change the image",
          {"redisctl harden"}},
         {"PROBE_DEPENDS_ON_POD",
