@@ -5,8 +5,10 @@
 namespace redisctl::cli {
 
 std::span<const Setting> environment_settings() {
-    static constexpr std::array<Setting, 13> settings{{
+    static constexpr std::array<Setting, 14> settings{{
         {"KUBECONFIG", "Kubeconfigs to read, separated by colons."},
+        {"KUBERC",
+         "kubectl's preferences, whose policy on credential plugins applies; ~/.kube/kuberc by default, or off."},
         {"REDISCLI_AUTH",
          "Redis password, if no flag or Secret provides one; used only with --host or --sentinel, or when exactly one "
          "instance is selected. With -A, a named system gets it only through its key password-env."},
