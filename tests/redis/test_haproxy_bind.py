@@ -57,6 +57,11 @@ class OtherHosts(Asking):
     def test_without_a_password_the_user_must_choose(self):
         self.assert_needs_the_flag(self.enterContext(self.net.server()))
 
+    def test_a_host_that_does_not_answer_is_reported_as_such(self):
+        with self.net.server() as master:
+            pass
+        self.assertEqual(self.generate(master, code=4).out, "")
+
     def test_with_a_password_it_listens_on_all_addresses(self):
         for options in [], ['rename-command ACL ""']:
             master = self.enterContext(self.net.server(*options, password=PASSWORD))

@@ -72,8 +72,11 @@ Result<std::string> default_bind_address(Context& context, const InstanceState& 
                                                  is_protected ? "needs no password" : "may need no password"));
     }
     if (are_all_local) return loopback_address;
-    if (refusal) return fail(*refusal);
-    return all_addresses;
+    if (!refusal) return all_addresses;
+    // A mistyped host must not look like a missing flag.
+    const auto has_answered = [](const fleet::Outcome& outcome) { return outcome.replies.has_value(); };
+    if (std::ranges::none_of(outcomes, has_answered)) return fail(outcomes.front().replies.error());
+    return fail(*refusal);
 }
 
 }  // namespace redisctl::clients
