@@ -150,7 +150,7 @@ const kube::StatefulSet* own_stateful_set(const InstanceState& state) {
     const kube::Pod* pod = kube::pod_named(state.pods, model::initial_master_pod(state, state.system));
     if (pod == nullptr) return nullptr;
     for (const kube::StatefulSet& set : state.stateful_sets)
-        if (set.meta.name == fleet::workload(*pod) && set.replicas == 1 && set.update_strategy != "OnDelete")
+        if (set.meta.name == fleet::workload(*pod) && set.replicas == 1 && set.update_strategy == "RollingUpdate")
             return &set;
     return nullptr;
 }
