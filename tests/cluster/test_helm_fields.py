@@ -51,7 +51,7 @@ class Helm4(Switching):
             self.check_result(redis.change(*words, XDG_STATE_HOME=self.state, timeout=400), 0, "done", True)
 
         run("failover")
-        self.assertEqual(owned(), {"Service", "ConfigMap"})
+        self.assertEqual(owned(), {"Service", "ConfigMap", "StatefulSet"})
         upgrade = ["upgrade", "run", "--image", SAME_IMAGE, "--override", "latency", "--override", "findings", "--override", "backup"]
         for words in ["return-home"], upgrade, ["scale", "replicas", "1"], ["password", "rotate"]:
             run(*words)
