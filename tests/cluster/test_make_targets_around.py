@@ -72,7 +72,7 @@ class Around(Away):
         """The keys are gone: the old chains look at nothing that could tell."""
         self.fill(40)
         before = Path(self.enterContext(tempfile.TemporaryDirectory())) / "before.json"
-        # Its gate of findings is closed: nothing is saved to a disk here.
+        # Its gate of findings is closed: the master is not the initial one.
         before.write_text(self.ask("upgrade", "check", *TARGET, "--json", code=1).out)
         self.redis.ask("my-redis-1", "FLUSHALL")
         self.assertEqual([make(*words).returncode for words in (["ping"], ["info", "server"], ["dbsize"])], [0] * 3)

@@ -37,13 +37,19 @@ KeysByDatabase keys_of_master(const UpgradeState& snapshot) {
     return found == snapshot.keys.end() ? std::nullopt : found->second;
 }
 
+// A protected failover outlasts restarts, but `upgrade run` still needs the initial master, and Helm stops the writes.
+bool stops_upgrade(const Finding& finding) {
+    return finding.severity == Severity::critical ||
+           (finding.code == "HOME_DRIFT" && finding.severity != Severity::info);
+}
+
 }  // namespace
 
 std::vector<changes::Check> gates_of_any_time(const InstanceState& state, const UpgradeState& now,
                                               int64_t max_lag_bytes) {
     std::set<std::string> critical, versions;
     for (const Finding& finding : state.findings)
-        if (finding.severity == Severity::critical) critical.insert(finding.code);
+        if (stops_upgrade(finding)) critical.insert(finding.code);
     for (const auto& [node, version] : now.versions) versions.insert(version.empty() ? "unknown" : version);
     size_t replicas = 0, linked = 0, unread = 0;
     std::optional<int64_t> lag = 0;  // the largest: a Ready pod need not have caught up
