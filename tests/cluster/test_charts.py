@@ -70,9 +70,9 @@ class Charts(AskingCluster):
         """Nothing is critical, and nobody is warned of anything."""
         for command in ("status", "doctor"):
             answer = redisctl(command, "--json", *release.target)
-            # Bitnami's default probes deserve their warning.
+            # Bitnami's default probes deserve their warning, and so does a pod of sb-helm-charts after return-home.
             loud = [f"{one['code']}: {one['message']}" for one in answer.document["findings"]
-                    if one["severity"] != "info" and one["code"] != "PROBE_DEPENDS_ON_POD"]
+                    if one["severity"] != "info" and one["code"] not in ("PROBE_DEPENDS_ON_POD", "START_STILL_REDIRECTED")]
             self.assertEqual((answer.code, loud), (0, []), answer)
 
     def settle(self, release: "Release") -> None:

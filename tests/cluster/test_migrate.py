@@ -76,7 +76,7 @@ class Migrate(Migrating):
         """Its password is in a file, that of the pods in their Secret."""
         left, = self.needed(systems.LEFT)
         new = Side(left, "elm", "elm-redis-node-0", systems.PASSWORD, sentinels="elm-")
-        host = self.enterContext(Server(f"bind 127.0.0.1 {NODE_IP}", password=systems.OTHER_PASSWORD))
+        host = self.enterContext(Server(f"bind 127.0.0.1 {NODE_IP}", "save 3600 1", password=systems.OTHER_PASSWORD))
         host.command("SET", "one", "1")
         (file := systems.FOLDER / "password").write_text(host.password)
         self.target = ["--host", f"{NODE_IP}:{host.port}", "--password-file", file, "--to-namespace", new.namespace]
@@ -127,7 +127,7 @@ class Migrate(Migrating):
         self.assertEqual(switched.result["proof"]["resyncs"], {"fir-redis-0": "partial"})
         self.assertEqual({warning["code"] for warning in switched.run_warnings}, {"SERVICE_NOT_MOVED"})
         self.assertIsNone(switched.result["writeOutageMs"])
-        self.migrate("finish")
+        self.migrate("finish", "--confirm", self.old.instance)
         eventually("the new system is healthy", lambda: redisctl("status", "--fail-on", "warning", "-n", new.namespace).code == 0, 60, 1)
 
     def test_within_one_namespace_from_redis_8_to_valkey(self):

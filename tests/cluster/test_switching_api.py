@@ -19,7 +19,7 @@ class Trouble(Chart):
 
     def ended(self, running, code: int, outcome: str, master: str, services: str = None):
         """The result, and that it is true: who is the master, where the Services lead, and that no acknowledged write is lost."""
-        change = change_of(running.finish())
+        change = self.redis.result_of(running.finish())
         self.assertEqual((change.code, change.result["outcome"]), (code, outcome), change)
         self.assertEqual(self.api.unused(), [], "what was to go wrong did not come up")
         self.assertEqual(self.redis.roles(), self.redis.settled(master))

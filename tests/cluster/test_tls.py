@@ -135,7 +135,7 @@ class TlsSwitch(Switching):
         self.redis.reset(self.MASTER)
         change = lambda command, *arguments: self.redis.change(command, *arguments, XDG_STATE_HOME=self.state)  # noqa: E731
         with self.redis.writing(self.MASTER, self.REPLICA) as acknowledged:
-            self.check_lossless(change("failover", "--promote", self.REPLICA), self.MASTER, self.REPLICA)
+            self.check_lossless(change("failover", "--promote", self.REPLICA, "--confirm", "secure"), self.MASTER, self.REPLICA)
             self.assertEqual((self.redis.roles(), self.redis.leads_to(self.SERVICE)), (self.redis.settled(self.REPLICA), [self.REPLICA]))
             count = len(acknowledged)
             eventually("the writer goes on", lambda: len(acknowledged) > count + 50)

@@ -103,7 +103,7 @@ class Migrating(AskingCluster):
         self.move("switch")
 
     def finish(self) -> None:
-        self.migrate("finish")
+        self.migrate("finish", "--confirm", self.old.instance)
         eventually("the new system is on its own", self.new.is_healthy, 90, 1)
         self.assertEqual((self.new.own(), self.old.watched(), self.progress()["hints"]), (self.before, [], []))
         if self.new.sentinels:

@@ -61,6 +61,10 @@ class Switched:
 
     def change(self, command: str, *arguments, kubeconfig=None, timeout: float = 150, **extra) -> Change:
         answer = redisctl(*self.words(command), *arguments, kubeconfig=kubeconfig, timeout=timeout, **extra)
+        return self.result_of(answer)
+
+    def result_of(self, answer: Answer) -> Change:
+        """A failover can replace the old master's pod, which then has another address."""
         if "await-initial-master" in answer.out:
             self.addresses = {name: pod["status"]["podIP"] for name, pod in pods(self.namespace).items() if "podIP" in pod["status"]}
         return change_of(answer)
