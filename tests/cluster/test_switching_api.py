@@ -5,7 +5,7 @@ from world import systems
 from world.between import Between, after, broken, late, refused, unanswered
 from world.charts import PODS, SERVICES, Chart, leading_to
 from world.kubectl import kubectl
-from world.switching import POD_NAME, change_of
+from world.switching import POD_NAME, PROMOTION, change_of
 
 
 class Trouble(Chart):
@@ -89,7 +89,8 @@ class Requests(Trouble):
         self.api.on("PATCH", "/services/my-redis", lambda exchange: exchange.pass_on(), *[refused(500, "InternalError")] * 2)
         change = self.done(self.switch())
         self.assertEqual(len(change.run_warnings), 1, change)
-        self.assertEqual((self.redis.drift("my-redis"), bool(self.redis.drift("my-redis-master"))), (None, True))
+        is_recorded = {name: PROMOTION in self.redis.service(name)["metadata"]["annotations"] for name in SERVICES}
+        self.assertEqual(is_recorded, {"my-redis": False, "my-redis-master": True})
 
     def test_a_watch_whose_version_is_gone_begins_anew(self):
         self.api.on("GET", "/endpointslices", lambda exchange: exchange.pass_on(), lambda exchange: exchange.pass_on(), refused(410, "Expired"))

@@ -1,5 +1,6 @@
 #include "changes/executor/protection_actions.h"
 
+#include "base/reasons.h"
 #include "model/addresses.h"
 #include "model/promotion_record.h"
 
@@ -7,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace redisctl::changes {
 
@@ -35,9 +37,15 @@ Result<void> record_promotion(InstanceClient& client, const RecordPromotion& pro
     TRY_ASSIGN(const redis::NodeView view, read_node_view(client, promotion.node));
     const int64_t now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
     const std::string text = model::promotion_text({promotion.pod, now, view.replid});
-    for (const std::string& service : promotion.services)
-        TRY(client.annotate(service, {{model::promotion_annotation, text}}));
-    return {};
+    // The text is known only now, so no condition can make the executor repeat an uncertain patch.
+    Result<void> result;
+    for (const std::string& service : promotion.services) {
+        Result<void> patched = client.annotate(service, {{model::promotion_annotation, text}});
+        if (!patched && patched.error().reason == reasons::uncertain)
+            patched = client.annotate(service, {{model::promotion_annotation, text}});
+        if (result) result = std::move(patched);
+    }
+    return result;
 }
 
 Result<Holds> holds(InstanceClient& client, const PodReplaced& condition) {
