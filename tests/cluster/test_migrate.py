@@ -127,7 +127,7 @@ class Migrate(Migrating):
         self.assertEqual(switched.result["proof"]["resyncs"], {"fir-redis-0": "partial"})
         self.assertEqual({warning["code"] for warning in switched.run_warnings}, {"SERVICE_NOT_MOVED"})
         self.assertIsNone(switched.result["writeOutageMs"])
-        self.migrate("finish", "--confirm", self.old.instance)
+        self.migrate("finish", "--confirm", "fir")
         eventually("the new system is healthy", lambda: redisctl("status", "--fail-on", "warning", "-n", new.namespace).code == 0, 60, 1)
 
     def test_within_one_namespace_from_redis_8_to_valkey(self):

@@ -1,4 +1,6 @@
 """The life cycle of a hardened release of a real chart."""
+import re
+
 from world import releases
 from world.hardened import Hardened
 from world.kubectl import kubectl
@@ -6,6 +8,9 @@ from world.releases import HelmRelease, RenderedRelease
 
 OWN_HOOKS = {"postStart": {"exec": {"command": ["sh", "-c", "echo 'it ran' >/data/own-hook"]}}, "preStop": {"exec": {"command": ["true"]}}}
 OWN_FLAGS = ["--hz", "17"]
+# Only the first values need to lift the partition of a failover on Bitnami's charts.
+LIFTED_PARTITION = re.compile(r"#   \w+\.updateStrategy\.rollingUpdate\.partition\n"
+                              r"| +updateStrategy:\n +rollingUpdate:\n +partition: 0\n")
 
 
 class RealChart(Hardened):
@@ -20,7 +25,7 @@ class RealChart(Hardened):
         for pod in self.redis.names:
             self.assertEqual((self.redis.volume_of(pod) / "own-hook").read_text(), "it ran\n")
             self.assertEqual(self.redis.ask(pod, "CONFIG", "GET", "hz")[1], b"17")
-        self.assertEqual(self.redis.run("harden"), self.redis.values.read_text())
+        self.assertEqual(self.redis.run("harden"), LIFTED_PARTITION.sub("", self.redis.values.read_text()))
 
     def upgrade(self, major: int) -> None:
         with self.unharmed_by(f"helm upgrade with Helm {major}"):
