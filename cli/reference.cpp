@@ -145,8 +145,8 @@ std::string settings_reference(const Commands&) {
         "`redisctl help systems` lists the systems, and "
         "reports with `-A`, such as `redisctl status -A`, include them all. An invalid file is always an error.\n\n"
         "Any other top-level key is ignored with a warning, unless it defines a YAML anchor that a system uses. "
-        "To refuse changes, set `REDISCTL_READ_ONLY=1`, or give a system `read-only: true`. "
-        "Plain hosts use TLS only with `tls: true` or `--tls`; certificate flags alone give a warning.\n\n"
+        "To refuse changes, set `REDISCTL_READ_ONLY=1`, or give a system `read-only: true`. With `-A`, a system gets "
+        "`REDISCLI_AUTH` only if it has `password-env: REDISCLI_AUTH`.\n\n"
         "## Environment variables\n\n{}",
         named_systems_example, table_head({"variable", "meaning"}));
     for (const Setting& setting : environment_settings())
