@@ -114,8 +114,9 @@ class Survey {
     // Why `login` must not be tried at `to`. Where passwords differ, as in a migration, a node is sent only one that it
     // is known to have.
     std::optional<Error> reason_to_withhold(const redis::Login& login, const NodeState& from, const NodeState& to) {
-        if (!has_several_passwords_ || login.password.empty() || login.password == password_of(to)) return std::nullopt;
+        if (!has_several_passwords_ || login.password == password_of(to)) return std::nullopt;
         if (from.is_connected_replica() && from.master_node == to.name) return std::nullopt;
+        if (!to.users && login.password.empty()) return std::nullopt;
         if (!to.users)
             return Error{ErrorCode::refused, "the login was not tried", "the node has another password", "", {}};
         const redis::AclUser* user = to.user(login.user.empty() ? "default" : login.user);

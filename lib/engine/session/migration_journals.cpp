@@ -39,7 +39,7 @@ std::vector<changes::Recorded> recorded_migrations(const Environment& environmen
 
 void recall_instances(const std::vector<net::HostPort>& hosts, const Environment& environment,
                       fleet::KnownHosts& known) {
-    if (hosts.size() < 2) return;
+    if (hosts.empty()) return;
     for (const changes::Recorded& migration : recorded_migrations(environment)) {
         const changes::Plan& plan = migration.plan;
         const std::vector<net::HostPort> new_nodes = changes::addresses_in(plan.new_nodes, 6379);
@@ -52,7 +52,9 @@ void recall_instances(const std::vector<net::HostPort>& hosts, const Environment
         const bool is_reversed = std::ranges::any_of(old_nodes, [&](const net::HostPort& host) {
             return known.is_of_second(fleet::host_node(host, fleet::NodeKind::redis));
         });
-        if (!has_one_of(new_nodes) || !has_one_of(old_nodes) || is_reversed) continue;
+        if ((hosts.size() > 1 && !has_one_of(new_nodes)) || !has_one_of(old_nodes) || is_reversed) continue;
+        const bool has_ended = plan.command == "migrate finish" || plan.command == "migrate cancel";
+        if (hosts.size() == 1 && has_ended) return;
         known.separate_instances();
         known.add_to_second(new_nodes);
         known.add_to_second(changes::addresses_in(new_sentinels_of(plan), 26379));

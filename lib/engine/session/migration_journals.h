@@ -18,8 +18,8 @@ inline constexpr const char *start_command = "migrate start", *switch_command = 
 // The changes of all migrations that were not undone, newest first.
 std::vector<changes::Recorded> recorded_migrations(const Environment& environment);
 
-// If `hosts` has nodes of both instances of a recorded migration, tells `known` which addresses are the new one's.
-// `resume` and the hints of a migration name both instances with --host.
+// If `hosts` is an old node of an ongoing migration, or has nodes of both instances of a recorded one, tells `known`
+// which addresses are the new one's. `resume` and the hints of a migration name both instances with --host.
 void recall_instances(const std::vector<net::HostPort>& hosts, const Environment& environment,
                       fleet::KnownHosts& known);
 

@@ -65,7 +65,7 @@ bool must_wait(kube::Fetch& fetch, net::Task& waiter) {
 
 }  // namespace
 
-Keyring::Keyring(kube::Client* client, KnownHosts& hosts, GivenLogin redis, GivenLogin sentinel, GivenTls tls,
+Keyring::Keyring(kube::Client* client, const KnownHosts& hosts, GivenLogin redis, GivenLogin sentinel, GivenTls tls,
                  kube::Client* others)
     : client_(client),
       others_(others),
@@ -303,8 +303,7 @@ bool Keyring::try_next(const Node& node) {
         Search& search = searches_[node_key(node)];
         if (!search.exhausted && search.refusals++ <= most_candidates) return true;
     }
-    if (!trusted_ || !flags.other) return false;
-    if (hosts_.has_two_instances()) return hosts_.try_other_instance(node);
+    if (!trusted_ || !flags.other || hosts_.has_two_instances()) return false;
     return refused_first_.insert(net::to_string(node.address)).second;
 }
 

@@ -48,7 +48,7 @@ struct GivenTls {
 class Keyring {
   public:
     // client: nullptr without Kubernetes. `others`: for the pods of the other system of a migration.
-    Keyring(kube::Client* client, KnownHosts& hosts, GivenLogin redis, GivenLogin sentinel, GivenTls tls,
+    Keyring(kube::Client* client, const KnownHosts& hosts, GivenLogin redis, GivenLogin sentinel, GivenTls tls,
             kube::Client* others = nullptr);
     const KnownHosts& hosts() const { return hosts_; }
     // The user named these nodes, or exactly one instance is selected: what the flags and the environment give may be
@@ -141,7 +141,7 @@ class Keyring {
     const std::string& user_of(const Node& node) const;
 
     kube::Client *client_, *others_;
-    KnownHosts& hosts_;
+    const KnownHosts& hosts_;
     GivenLogin redis_, sentinel_;
     GivenTls tls_;
     bool trusted_ = false;

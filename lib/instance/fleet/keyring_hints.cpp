@@ -39,10 +39,11 @@ std::string hint_for_second_instance(const Node& node, const GivenLogin& flags) 
 
 void Keyring::explain_rejection(const Node& node, Error& error) const {
     if (tls_.is_implied && !node.tls.enabled && may_be_plain_port(error)) {
-        if (!error.hint.empty()) error.hint += '\n';
-        error.hint +=
+        constexpr std::string_view advice =
             "a certificate flag turns on TLS; for a server without TLS, remove --cacert, --cert, --key, "
             "--sni and --insecure, also from config.yaml";
+        // The error of a connection is explained again for each call that it fails.
+        if (!error.hint.contains(advice)) error.hint += fmt::format("{}{}", error.hint.empty() ? "" : "\n", advice);
         return;
     }
     const GivenLogin& flags = given(node);
@@ -51,6 +52,8 @@ void Keyring::explain_rejection(const Node& node, Error& error) const {
         const bool is_secret_denied = error.code == ErrorCode::forbidden && flags.password && !uses_other(node) &&
                                       !node.pod.empty() && !offered_.contains(node_key(node));
         if (is_refused) error.hint = hint_for_second_instance(node, flags);
+        if (error.reason == reasons::no_password_set)
+            error.hint = "the new instance needs none: " + Hint::again("--to-password-file", "/dev/null");
         if (is_secret_denied) error.hint += "\nor " + hint_for_second_instance(node, flags);
         return;
     }

@@ -19,7 +19,7 @@ bool resolve_alike(const net::HostPort& one, const net::HostPort& other) {
 void KnownHosts::add_named(const std::vector<net::HostPort>& addresses) {
     for (const net::HostPort& address : addresses) {
         if (!std::ranges::contains(named_, address)) named_.push_back(address);
-        memberships_[net::to_string(address)].evidence = Evidence::certain;
+        is_second_.try_emplace(net::to_string(address), false);
     }
 }
 
@@ -28,33 +28,21 @@ bool KnownHosts::is_named(const Node& node) const {
 }
 
 void KnownHosts::add_to_second(const std::vector<net::HostPort>& addresses) {
-    for (const net::HostPort& address : addresses) memberships_[net::to_string(address)] = {true, Evidence::certain};
+    for (const net::HostPort& address : addresses) is_second_[net::to_string(address)] = true;
 }
 
-void KnownHosts::add_reported(const net::HostPort& address, const Node& reporter) {
+void KnownHosts::add_reported(const net::HostPort& address, const Node& member) {
     const std::string key = net::to_string(address);
-    if (!has_two_instances_ || memberships_.contains(key)) return;
+    if (!has_two_instances_ || is_second_.contains(key)) return;
     // A master lists a replica by its IP, also if the user named it by its host name.
     const auto named = std::ranges::find_if(named_, [&](const auto& one) { return resolve_alike(one, address); });
-    const Membership membership =
-        named == named_.end() ? Membership{is_of_second(reporter)} : memberships_.at(net::to_string(*named));
-    memberships_.emplace(key, membership);
+    is_second_.emplace(key, named == named_.end() ? is_of_second(member) : is_second_.at(net::to_string(*named)));
 }
 
 bool KnownHosts::is_of_second(const Node& node) const {
     if (!node.pod.empty()) return node.of_other_system;
-    const auto known = memberships_.find(net::to_string(node.address));
-    return known != memberships_.end() && known->second.is_second;
-}
-
-bool KnownHosts::try_other_instance(const Node& node) {
-    if (!is_linked_ || !node.pod.empty() || is_named(node)) return false;
-    Membership& membership = memberships_[net::to_string(node.address)];
-    if (membership.evidence == Evidence::certain) return false;
-    // After the second refusal it returns to the first assumption.
-    const bool is_first_refusal = membership.evidence == Evidence::assumed;
-    membership = {!membership.is_second, is_first_refusal ? Evidence::reversed : Evidence::assumed};
-    return is_first_refusal;
+    const auto known = is_second_.find(net::to_string(node.address));
+    return known != is_second_.end() && known->second;
 }
 
 }  // namespace redisctl::fleet

@@ -1,5 +1,6 @@
 #include "observe/members/remembered_nodes.h"
 
+#include "changes/plan/addresses.h"
 #include "observe/members/reported_nodes.h"
 #include "redis/node_view.h"
 #include "redis/sentinel_memory.h"
@@ -152,12 +153,7 @@ void RememberedNodes::read_journals(fleet::Instance& instance, const Views& view
              context_.environment(), changes::journals_always_kept, &changes::JournalSummary::names_master)) {
         // Only a change of roles has checked that each address is a node of its own, and no tunnel.
         if (recorded.plan.steps.empty() || !recorded.plan.ns.empty()) continue;
-        std::vector<std::string> names{recorded.plan.from, recorded.plan.to};
-        names.insert(names.end(), recorded.plan.others.begin(), recorded.plan.others.end());
-        std::vector<net::HostPort> addresses;
-        for (const std::string& name : names)
-            if (const auto address = net::parse_host_port(name, 6379); address && !name.empty())
-                addresses.push_back(*address);
+        const std::vector<net::HostPort> addresses = changes::hosts_in(recorded.plan);
         // The newest change of a node that answers: an older one may know what has been removed since.
         const bool ours = std::ranges::any_of(addresses, [&](const net::HostPort& address) {
             for (size_t i = 0; i < views.nodes.size(); i++)

@@ -20,7 +20,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <ranges>
 #include <set>
 #include <string>
 #include <utility>
@@ -209,12 +208,23 @@ void drop_protected_aliases(fleet::Instance& instance, Views& views, size_t name
     }
 }
 
-// Whether one of two instances replicates from the other, and so has no master among the nodes that have answered.
-bool are_instances_linked(const fleet::KnownHosts& hosts, const fleet::Instance& instance, const Views& views) {
-    std::map<bool, bool> has_master;
-    for (size_t i = 0; i < instance.nodes.size(); i++)
-        if (views.nodes[i]) has_master[hosts.is_of_second(instance.nodes[i])] |= views.nodes[i]->role == Role::master;
-    return std::ranges::contains(has_master | std::views::values, false);
+// Also decides whose password each address gets. While one instance replicates from the other, each reports a node of
+// the other, possibly under an address that the user has not named.
+std::vector<net::HostPort> collect_reported(Context& context, const fleet::Instance& instance, const Views& views) {
+    fleet::KnownHosts& hosts = context.known_hosts();
+    std::optional<OwnAddresses> own;
+    std::vector<net::HostPort> addresses;
+    for (size_t reporter = 0; reporter < instance.nodes.size(); reporter++) {
+        if (!views.nodes[reporter]) continue;
+        for (const net::HostPort& address : reported_by(*views.nodes[reporter], instance.nodes[reporter])) {
+            addresses.push_back(address);
+            if (!hosts.has_two_instances() || any_known_as(instance.nodes, address)) continue;
+            if (!own) own = ask_own_addresses(context, instance, views);
+            const size_t member = find_owner(address, instance.nodes, views, *own).value_or(reporter);
+            hosts.add_reported(address, instance.nodes[member]);
+        }
+    }
+    return addresses;
 }
 
 void drop_silent_aliases(Context& context, fleet::Instance& instance, Views& views, size_t named) {
@@ -263,14 +273,7 @@ Result<void> ask_reported_nodes(Context& context, std::vector<fleet::Instance>& 
         if (!context.has_two_systems()) {
             TRY_ASSIGN(addresses, named_by_sentinels(instance, views.front(), context.globals().master_name));
         }
-        for (size_t i = 0; i < instance.nodes.size(); i++) {
-            if (!views.front().nodes[i]) continue;
-            for (net::HostPort& address : reported_by(*views.front().nodes[i], instance.nodes[i])) {
-                context.known_hosts().add_reported(address, instance.nodes[i]);
-                addresses.push_back(std::move(address));
-            }
-        }
-        context.known_hosts().set_linked(are_instances_linked(context.known_hosts(), instance, views.front()));
+        addresses.append_range(collect_reported(context, instance, views.front()));
         const size_t before = instance.nodes.size();
         for (const net::HostPort& address : addresses)
             if (!any_known_as(instance.nodes, address))

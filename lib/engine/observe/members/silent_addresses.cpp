@@ -142,6 +142,11 @@ void add_aliases_by_id(fleet::Instance& instance, const model::Answers& views) {
     }
 }
 
+std::optional<size_t> find_owner(const net::HostPort& address, const std::vector<fleet::Node>& nodes,
+                                 const model::Answers& views, const OwnAddresses& own) {
+    return AliasSearch(nodes, views, own).owner_of(address);
+}
+
 std::optional<ProvenAlias> find_proven_alias(const std::vector<fleet::Node>& nodes, const model::Answers& views,
                                              size_t named, const OwnAddresses& own) {
     const AliasSearch search(nodes, views, own);

@@ -20,6 +20,10 @@ using OwnAddresses = std::map<std::string, net::HostPort>;
 // need not be dialed. Pure.
 void add_aliases_by_id(fleet::Instance& instance, const model::Answers& views);
 
+// The index of the responding node that a live replication link proves to be at this address. Pure.
+std::optional<size_t> find_owner(const net::HostPort& address, const std::vector<fleet::Node>& nodes,
+                                 const model::Answers& views, const OwnAddresses& own);
+
 struct ProvenAlias {
     size_t silent = 0, owner = 0;  // indexes of nodes
 };
