@@ -98,18 +98,37 @@ class Resets(UnderSelfHeal):
                 self.check_reset_is_reported(self.begin("--override", "gitops").finish(120), 8)
                 self.assert_one_master(self.scenario.servers, self.cluster.servers[FIRST], journal=False)
 
-    def test_a_selector_that_is_merged_with_its_source_is_restored(self):
+    def select_by_pod_index(self):
         """As on Bitnami, the source selects a label of the initial master. The merged selector matches no pod."""
+        label = {"apps.kubernetes.io/pod-index": "0"}
+        self.cluster.change("pods", FIRST, lambda pod: pod["metadata"]["labels"].update(label))
+        for service in SERVICES:
+            spec = self.argo.manifests["services", service]["spec"]
+            spec["selector"] = {"app.kubernetes.io/instance": NAME} | label
+            self.cluster.change("services", service, lambda thing, spec=spec: thing["spec"].update(spec))
+
+    def test_a_selector_that_is_merged_with_its_source_is_restored(self):
         for delay in 0.3, 3:
             with self.subTest(delay=delay):
                 self.prepare("failover", delay)
-                label = {"apps.kubernetes.io/pod-index": "0"}
-                self.cluster.change("pods", FIRST, lambda pod, label=label: pod["metadata"]["labels"].update(label))
-                for service in SERVICES:
-                    spec = self.argo.manifests["services", service]["spec"]
-                    spec["selector"] = {"app.kubernetes.io/instance": NAME} | label
-                    self.cluster.change("services", service, lambda thing, spec=spec: thing["spec"].update(spec))
+                self.select_by_pod_index()
                 self.check_reset_is_reported(self.begin("--settle", "1s").finish(120), 8)
+
+    def test_the_switch_back_is_planned_again_if_another_service_is_reset_meanwhile(self):
+        self.prepare("failover", 2)
+        self.select_by_pod_index()
+        first, second = SERVICES
+        source = self.argo.manifests.pop(("services", second))
+        late_resets = []
+
+        def reset_second(_):
+            if self.argo.resets and not late_resets:
+                with self.cluster.changed:
+                    late_resets.append(self.cluster.patch("services", second, source))
+
+        self.cluster.on("PATCH", f"/services/{first}(\\?|$)", reset_second, for_ever=True)
+        self.check_reset_is_reported(self.begin().finish(120), 8)
+        self.assertEqual(len(late_resets), 1)
 
     def test_a_failover_works_if_the_application_ignores_the_selector(self):
         self.prepare("failover")

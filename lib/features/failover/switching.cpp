@@ -54,6 +54,7 @@ namespace decision = failover::decision;
 // A silent master uses up the whole timeout of each observation, and the outage lasts meanwhile. In Kubernetes the
 // first one keeps its timeout, which also limits the API server.
 constexpr Millis emergency_timeout{5'000}, repeated_observation_timeout{2'000};
+constexpr int switch_back_attempts = 4;
 
 // The Spotahome operator starts a Sentinel with a placeholder, and does not configure it while a pod is Terminating.
 // Such a Sentinel knows no node and no peer, so it cannot interfere.
@@ -395,6 +396,12 @@ class Switch {
     std::string recovered_by_;  // the last operation that has recovered replicas
 };
 
+bool was_plan_outdated(const Result<changes::Ended>& ended) {
+    if (!ended || !*ended) return false;
+    const changes::Report& report = (*ended)->report;
+    return !report.committed && !report.errors.empty() && report.errors.front().code == ErrorCode::conflict;
+}
+
 }  // namespace
 
 Result<void> switch_back_if_reset(Context& context, changes::OperationResult& result, changes::ChangeObserver& observer,
@@ -410,8 +417,12 @@ Result<void> switch_back_if_reset(Context& context, changes::OperationResult& re
     options.overrides.insert(options.overrides.end(),
                              {"gitops", "drift", "k8s-node", "rollout", "latency", "background-save", "persistence"});
     changes::PartObserver without_prompts(observer);
-    return changes::record_switch_back(Switch(context, "switchover", std::move(options), without_prompts, parent).run(),
-                                       observer, result);
+    // The controller resets one Service after the other, and each reset outdates a plan that was made before it.
+    for (int attempt = 1;; attempt++) {
+        const Result<changes::Ended> back = Switch(context, "switchover", options, without_prompts, parent).run();
+        if (attempt == switch_back_attempts || !was_plan_outdated(back))
+            return changes::record_switch_back(back, observer, result);
+    }
 }
 
 Result<changes::Ended> switch_master(Context& context, const std::string& command, SwitchOptions options,
