@@ -119,7 +119,8 @@ void add_forgetting(changes::Plan& plan, const std::vector<Monitor>& watchers, c
         step.after.emplace_back(changes::SentinelKnows{one.node, one.master, {}, {}});
         plan.sentinels.push_back(one.node);
     }
-    step.timeout_ms = 10'000;
+    // A reset erases the master's run ID until the next INFO, which is due every 10 s.
+    step.timeout_ms = 25'000;
     step.essential = false;
 }
 

@@ -56,7 +56,8 @@ std::string what_differs(const SentinelIdle& condition, const SentinelAnswer& st
 std::string what_differs(const SentinelKnows& condition, const SentinelAnswer& state) {
     if (!state.master) return fmt::format("{} does not monitor {}", condition.node, condition.master);
     if (redis::is_unreachable(*state.master))
-        return fmt::format("{} has no connection to the master", condition.node);
+        return fmt::format("{} has no connection to the master at {}:{} (flags: {})", condition.node,
+                           state.master->host, state.master->port.value_or(0), state.master->flags);
     if (const std::string one = missing(condition.replicas, state.memory.replicas); !one.empty())
         return fmt::format("{} has no connection to replica {} yet", condition.node, one);
     if (const std::string one = missing(condition.sentinels, state.memory.sentinels); !one.empty())
