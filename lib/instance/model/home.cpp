@@ -8,6 +8,18 @@
 
 namespace redisctl::model {
 
+namespace {
+
+// A migration moves the old release's Service to the new one.
+bool is_for_other_release(const InstanceState& state, const kube::Labels& selector) {
+    const auto release = selector.find("app.kubernetes.io/instance");
+    return release != selector.end() && std::ranges::none_of(state.nodes, [&](const fleet::Node& node) {
+               return fleet::selects({*release}, node.labels);
+           });
+}
+
+}  // namespace
+
 bool has_master_component(const kube::Labels& labels) {
     const auto component = labels.find("app.kubernetes.io/component");
     return component != labels.end() && (component->second == "master" || component->second == "primary");
@@ -18,7 +30,7 @@ std::string initial_master_pod(const InstanceState& state, std::string_view syst
     // A Service that redisctl has pinned shows which pod it was written for.
     for (const kube::Service& service : state.services) {
         const kube::Labels original = fleet::original_selector(service);
-        if (home != Home::first_pod || original.empty()) continue;
+        if (home != Home::first_pod || original.empty() || is_for_other_release(state, original)) continue;
         const auto node = std::ranges::find_if(
             state.nodes, [&](const fleet::Node& one) { return fleet::selects(original, one.labels); });
         return node == state.nodes.end() ? std::string() : node->pod;
