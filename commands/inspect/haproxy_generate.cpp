@@ -48,6 +48,9 @@ Result<clients::HaproxyWish> request_of(const HaproxyGenerateOptions& options) {
                     "HAProxy cannot tell writes from reads, so each needs its own port",
                     fmt::format("--write-port {} --read-port {}", request.write_port, request.write_port % 65535 + 1));
     TRY(take_word("--bind", options.bind, request.bind));
+    if (const auto address = net::parse_host_port(options.bind, 0); address && address->port != 0)
+        return fail(ErrorCode::usage, "--bind takes an address without a port", "HAProxy listens on two ports",
+                    fmt::format("--bind {} --write-port {}", printable(address->host), address->port));
     TRY(take_word("--cluster-domain", options.cluster_domain, request.cluster_domain));
     TRY(take_word("--certificates", options.certificates, request.certificates));
     if (!options.password_variable.empty()) {

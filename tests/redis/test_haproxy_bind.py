@@ -1,6 +1,8 @@
 """The address that `haproxy generate` listens on, unless --bind names one."""
 import re
 import socket
+import tempfile
+from pathlib import Path
 
 from asking import PASSWORD, Asking
 from haproxy import Haproxy, first_write, require_haproxy
@@ -32,6 +34,12 @@ class Loopback(Asking):
             answer = self.ask("haproxy", "generate", "--host", master.address, *flags, env={"REDISCLI_AUTH": PASSWORD})
             self.assertEqual(bound(answer.out), {address})
 
+    def test_the_flag_takes_no_port(self):
+        master = self.enterContext(Server())
+        answer = self.ask("haproxy", "generate", "--host", master.address, "--bind", "127.0.0.1:80", code=2)
+        self.assertIn("--bind 127.0.0.1 --write-port 80", answer.err)
+        self.assertIn("::1", self.ask("haproxy", "generate", "--host", master.address, "--bind", "::1").out)
+
     def test_the_setting_counts_if_the_address_does_not_look_like_loopback(self):
         master = self.enterContext(Server())
         answer = self.ask("haproxy", "generate", "--host", f"[::ffff:127.0.0.1]:{master.port}")
@@ -61,6 +69,12 @@ class OtherHosts(Asking):
         with self.net.server() as master:
             pass
         self.assertEqual(self.generate(master, code=4).out, "")
+
+    def test_a_password_that_the_server_lacks_opens_nothing(self):
+        master = self.enterContext(self.net.server())
+        file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "password"
+        file.write_text(PASSWORD)
+        self.assertEqual(self.generate(master, "--password-file", str(file), code=5).out, "")
 
     def test_with_a_password_it_listens_on_all_addresses(self):
         for options in [], ['rename-command ACL ""']:

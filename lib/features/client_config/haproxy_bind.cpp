@@ -1,5 +1,6 @@
 #include "client_config/haproxy_bind.h"
 
+#include "base/reasons.h"
 #include "base/text.h"
 #include "redis/acl.h"
 
@@ -66,17 +67,18 @@ Result<std::string> default_bind_address(Context& context, const InstanceState& 
         const auto& replies = outcomes[i].replies;
         const bool is_local = has_local_address(node) || (replies && binds_only_loopback(replies->front()));
         are_all_local = are_all_local && is_local;
-        const std::optional<bool> is_protected = replies ? requires_password(replies->back()) : std::nullopt;
+        std::optional<bool> is_protected = replies ? requires_password(replies->back()) : std::nullopt;
+        if (!replies && replies.error().reason == reasons::no_password_set) is_protected = false;
         if (refusal || is_protected.value_or(has_default_password)) continue;
         refusal = needs_bind_address(fmt::format("--bind is required, because {} {}", node.name,
                                                  is_protected ? "needs no password" : "may need no password"));
     }
     if (are_all_local) return loopback_address;
-    if (!refusal) return all_addresses;
     // A mistyped host must not look like a missing flag.
     const auto has_answered = [](const fleet::Outcome& outcome) { return outcome.replies.has_value(); };
     if (std::ranges::none_of(outcomes, has_answered)) return fail(outcomes.front().replies.error());
-    return fail(*refusal);
+    if (refusal) return fail(*refusal);
+    return all_addresses;
 }
 
 }  // namespace redisctl::clients
