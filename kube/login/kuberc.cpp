@@ -56,6 +56,13 @@ Result<std::string> allowlist_command(const nlohmann::json& entry, bool accepts_
 }
 
 Result<AllowedPlugins> allowed_plugins(const nlohmann::json& preference, bool accepts_name) {
+    // Without a space after the colon, the value becomes a part of the key.
+    for (const auto& field : preference.items()) {
+        const std::string& key = field.key();
+        if (key.starts_with("credentialPlugin") && key != "credentialPluginPolicy" &&
+            key != "credentialPluginAllowlist")
+            return invalid_policy(fmt::format("{} is not a known field", printable(key)));
+    }
     const nlohmann::json& policy = member(preference, "credentialPluginPolicy");
     const nlohmann::json& entries = member(preference, "credentialPluginAllowlist");
     const std::string name =

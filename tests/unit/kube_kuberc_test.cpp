@@ -91,6 +91,11 @@ TEST_CASE("kuberc: a file that cannot be read allows no plugin") {
     CHECK_FALSE(home.allows("login"));
 }
 
+TEST_CASE("kuberc: a mistyped policy allows no plugin") {
+    for (const char* line : {"credentialPluginPolicy:DenyAll", "credentialPluginPolcy: DenyAll"})
+        CHECK_FALSE(kube::parse_kuberc(kuberc_with(line)));
+}
+
 TEST_CASE("kuberc: an entry and a command match if PATH leads both to the same path") {
     PluginHome home;
     const std::string path = home.dir.path("bin/login"), namesake = home.dir.script("other/login", "");
