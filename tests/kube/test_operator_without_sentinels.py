@@ -126,6 +126,11 @@ class WithoutSentinels(Changing):
         hint = self.check_refused("OPERATOR_ELECTS", "failover", "--accept-data-loss", "--yes")
         self.assertRegex(hint, "redisctl logs.* --operator")
 
+    def test_a_missing_master_is_left_to_the_operator(self):
+        for server in self.instance.master, *self.instance.replicas:
+            server.command("REPLICAOF", "127.0.0.1", 2)
+        self.assertRegex(self.problems()["NO_MASTER"]["hint"], "redisctl logs.* --operator")
+
     def test_a_migration_needs_no_sentinels(self):
         target = self.enterContext(Instance(sentinels=0))
         answer = self.ask("migrate", "start", "--to-host", target.master.address, "--dry-run")

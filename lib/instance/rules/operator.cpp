@@ -104,7 +104,8 @@ void leave_repairs_to_operator(InstanceState& state) {
     if (!state.traits().operator_elects) return;
     const Hint log = Findings(state).command("logs", "--operator");
     for (Finding& finding : state.findings) {
-        const bool replaces_master = finding.hint_command == "failover" && finding.hint.contains("--accept-data-loss");
+        const bool replaces_master = finding.hint_command == "failover" &&
+                                     (finding.code == "NO_MASTER" || finding.hint.contains("--accept-data-loss"));
         if (finding.hint_command != "heal" && !replaces_master && finding.code != "PODS_OUTDATED") continue;
         finding.hint = "the operator repairs this itself; to see what it waits for: " + log;
         finding.hint_command.clear();
