@@ -166,7 +166,7 @@ class ProtectionPlanner {
     // Helm 3 removes the line and then restarts the pod, in one upgrade.
     void set_partition() {
         if (set_ == nullptr || set_->partition > 0) return;
-        if (!permit(denied("patch", "statefulsets", set_->meta.name))) return;
+        if (!permit(missing_rules_for(state_, "patch", "statefulsets", set_->meta.name))) return;
         add_step(steps_, "hold-initial-master",
                  fmt::format("Hold {} back from upgrades (partition of StatefulSet {}).", home_, set_->meta.name), "",
                  SetPartition{state_.ns, set_->meta.name, true});
@@ -185,7 +185,7 @@ class ProtectionPlanner {
     }
 
     bool may_replace_pod() const {
-        return options_.may_replace_pod && denied("delete", "pods", home_).empty() &&
+        return options_.may_replace_pod && missing_rules_for(state_, "delete", "pods", home_).empty() &&
                is_harmless_to_replace(state_, *node_, master_);
     }
 
@@ -221,7 +221,8 @@ class ProtectionPlanner {
             if (is_moved || !model::requires_admission(*service)) isolation.services.push_back(service->meta.name);
         }
         if (isolation.pods.empty() && isolation.services.empty()) return;
-        if (!permit(denied("patch", "services", governing->meta.name)) || !permit(denied("patch", "pods", master_.pod)))
+        if (!permit(missing_rules_for(state_, "patch", "services", governing->meta.name)) ||
+            !permit(missing_rules_for(state_, "patch", "pods", master_.pod)))
             return;
         add_step(steps_, "isolate-initial-master",
                  fmt::format("Take {} out of DNS and the master's Services, until heal.",
@@ -260,10 +261,6 @@ class ProtectionPlanner {
             return std::holds_alternative<PatchSelector>(step.action) || step.id.starts_with("repoint") ||
                    step.id == "demote" || awaits_result(step);
         });
-    }
-
-    std::set<std::string> denied(std::string_view verb, std::string_view resource, const std::string& name) const {
-        return missing_rules_for(state_, verb, resource, name);
     }
 
     bool permit(const std::set<std::string>& missing_rules) {
