@@ -47,6 +47,7 @@ class LifeCycle:
             target = next(name for name in self.nodes if name != first)
             self.check_lossless(self.change("failover", "--promote", target), first, target)
             self.redis.restart(first)
+            eventually(f"{first} is Ready again", lambda: ready(pods(self.redis.namespace)[first]), 90, 1)
             away = self.settle()
         # Replication is asynchronous, so a master that dies can take its last writes with it.
         with self.writing(may_lose=5):
