@@ -47,6 +47,9 @@ class Release(placed.Placed):
         for each in objects:
             if each["kind"] == "StatefulSet":
                 add_values_to_pod(each["spec"]["template"], values)
+                part = each["spec"]["template"]["metadata"]["labels"].get("app.kubernetes.io/component")
+                if strategy := values.get(part, {}).get("updateStrategy"):
+                    each["spec"]["updateStrategy"] = each["spec"].get("updateStrategy", {}) | strategy
             if "start-master.sh" in each.get("data", {}):
                 for part in ("master", "replica"):
                     script = each["data"][f"start-{part}.sh"].rstrip()
