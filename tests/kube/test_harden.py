@@ -22,7 +22,7 @@ from switching import FIRST, SECOND, THIRD, Switching
 
 HOOKS = Path(__file__).resolve().parents[2] / "lib" / "features" / "harden"
 SETTINGS = (HOOKS / "hook_settings.sh").read_text()
-SCRIPT = SETTINGS + (HOOKS / "start_hook.sh").read_text()
+SCRIPT = SETTINGS + (HOOKS / "data_position.sh").read_text() + (HOOKS / "start_hook.sh").read_text()
 MASTER_SERVICE = f"{NAME}-master"
 FENCE = ["--min-replicas-to-write", "1", "--min-replicas-max-lag", "5", "--repl-ping-replica-period", "1"]
 
@@ -429,7 +429,7 @@ class WithoutMaster(Harden):
         self.leave_newest_data_on(THIRD)
         self.assertIn(f"{POD_NAME}={THIRD}", self.run_command("harden", "--apply", "--dry-run").out)
 
-    def test_after_a_restart_from_aofs_the_hooks_times_decide(self):
+    def test_after_a_restart_from_aofs_the_hooks_positions_decide(self):
         self.harden()
         self.server(FIRST).command("SET", "key", 1)
         for pod in SECOND, THIRD, FIRST:
@@ -441,8 +441,9 @@ class WithoutMaster(Harden):
             server.start()
         self.remove_selector()
         self.assertEqual(self.refusal("--apply", "--yes")["code"], "NO_MASTER")
-        for pod, last_write in (FIRST, 1000), (SECOND, 1002), (THIRD, 1001):
-            self.enterContext(self.server(pod).client()).command("CLIENT", "SETNAME", f"redisctl-last-write:{last_write}")
+        for pod, offset in (FIRST, 1000), (SECOND, 3000), (THIRD, 2000):
+            name = f"redisctl-position:a,{offset},{offset + 177},-,0,files,a"
+            self.enterContext(self.server(pod).client()).command("CLIENT", "SETNAME", name)
         self.assertIn(f"{POD_NAME}={SECOND}", self.run_command("harden", "--apply", "--dry-run").out)
 
     def test_a_silent_node_is_not_taken_for_an_empty_one(self):

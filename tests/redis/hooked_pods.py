@@ -17,6 +17,7 @@ from versions import INSTALLED, environment, program
 
 HOOK = Path(__file__).resolve().parents[2] / "lib" / "features" / "harden" / "start_hook.sh"
 SETTINGS = HOOK.with_name("hook_settings.sh")
+POSITIONS = HOOK.with_name("data_position.sh")
 SERVICE, HEADLESS, STATEFULSET = "redis-master", "redis-headless", "redis"
 PORT = 6379
 PASSWORD = "pa55-with-$dollar"
@@ -49,7 +50,8 @@ class Pod(HostedServer):
                     "password_variable": "REDIS_PASSWORD", "timeout": 600} | release.settings | settings
         if tls := self.tls:
             settings.setdefault("cli_options", f"--tls --cacert {tls['ca.crt']} --cert {tls['client.crt']} --key {tls['client.key']}")
-        command = [*release.shell, "-c", SETTINGS.read_text() + script.read_text(), script.stem, *(f"{name}={value}" for name, value in settings.items())]
+        text = "".join(part.read_text() for part in ([SETTINGS, POSITIONS, HOOK] if script == HOOK else [SETTINGS, script]))
+        command = [*release.shell, "-c", text, script.stem, *(f"{name}={value}" for name, value in settings.items())]
         return subprocess.Popen([*self.container(), *command, *(["--", *user_hook] if user_hook else [])], env=release.environment,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, preexec_fn=end_with_parent)
 
@@ -95,6 +97,11 @@ class Pod(HostedServer):
             eventually(f"{self.name} logs '{text}'", lambda: text in self.hook_log(), 60, 0.1)
         except AssertionError as failure:
             raise AssertionError(f"{failure}\n{self.hook_log()}\n{self.log()}") from None
+
+    def has_recorded_position(self) -> bool:
+        with contextlib.suppress(FileNotFoundError):
+            return (self.folder / "redisctl" / "position").read_text().startswith(self.info()["master_replid"])
+        return False
 
     def is_master(self) -> bool:
         return self.info()["role"] == "master"
@@ -148,7 +155,13 @@ class Release:
         for pod in self.pods:
             pod.run()
         self.wait_until_settled(self.pods[0])
+        if "appendonly yes" in self.options:
+            self.wait_for_positions(*self.pods)
         return self.pods
+
+    def wait_for_positions(self, *pods: Pod) -> None:
+        for pod in pods:
+            eventually(f"{pod.name} has recorded its history", pod.has_recorded_position, 60, 0.1)
 
     def wait_until_settled(self, master: Pod, *replicas: Pod) -> None:
         replicas = replicas or [pod for pod in self.pods if pod is not master]

@@ -1,4 +1,4 @@
-"""On generated states, the start hook keeps the data that redisctl's own ranking would keep, or it waits."""
+"""On generated states, the start hook keeps the newest data, whether the number of keys grows, stays or falls."""
 import json
 import random
 import re
@@ -11,6 +11,7 @@ from program import REDISCTL, environment
 from servers import eventually
 
 SEEDS = 30
+KEY_COUNTS = ("growing", "constant", "falling")
 
 
 def stop(pod, how):
@@ -25,15 +26,28 @@ def stop(pod, how):
         pod.folder.mkdir()
 
 
+def write_round(release, master, number, replicas, key_count):
+    master.command("SET", "round", number)
+    if key_count == "falling":
+        master.command("DEL", *(f"initial-{number}:{key}" for key in range(20)))
+    release.write(master, f"round-{number}" if key_count == "growing" else "same", replicas)
+
+
+def round_of(pod):
+    return int(pod.command("GET", "round") or -1)
+
+
 class Ranking(unittest.TestCase):
-    def generate(self, generator):
+    def generate(self, generator, key_count):
         """Leaves all servers running as replicas, before the hook of the selected one has started."""
         has_aof = generator.random() < 0.5
         release = self.enterContext(Release(*(AOF if has_aof else RDB)))
         master, *replicas = release.start()
         linked, how = list(replicas), generator.choice(("shutdown", "crash", "power loss", "lost volume"))
+        for number in range(3 if key_count == "falling" else 0):
+            release.write(master, f"initial-{number}")
         for number in range(3):
-            release.write(master, f"round-{number}", len(linked))
+            write_round(release, master, number, len(linked), key_count)
             for pod in master, *linked:
                 if not has_aof and generator.random() < 0.4:
                     pod.save()
@@ -53,13 +67,14 @@ class Ranking(unittest.TestCase):
         return release
 
     def check(self, seed):
-        release = self.generate(random.Random(seed))
+        key_count = KEY_COUNTS[seed % len(KEY_COUNTS)]
+        release = self.generate(random.Random(seed), key_count)
         selected = release.pods[0]
         hosts = [word for pod in release.pods for word in ("--host", pod.address)]
         answer = subprocess.run([*selected.container(), REDISCTL, "heal", *hosts, "--json"], env=environment(REDISCLI_AUTH=PASSWORD),
                                 capture_output=True, text=True, timeout=60)
         plan = json.loads(answer.stdout)
-        datasets = {pod.address: pod.keys() for pod in release.pods}
+        datasets = {pod.address: round_of(pod) for pod in release.pods}
         # Without proof, the plan only recommends a node, or offers several.
         ranked = [plan["to"]] if plan["to"] else re.findall(r"--keep ([\d.:]+)", answer.stdout)
         self.assertTrue(ranked, plan["checks"])
@@ -68,8 +83,10 @@ class Ranking(unittest.TestCase):
         selected.run_hook(timeout=2)
         eventually("the hook decides", lambda: selected.is_master() or "; run: redisctl heal" in selected.hook_log(), 60)
         self.assertTrue(selected.is_master(), f"every pod responds, so the hook needs no person\n{selected.hook_log()}")
-        self.assertIn(selected.keys(), [datasets[address] for address in ranked], f"{ranked}\n{selected.hook_log()}")
-        self.assertEqual(selected.keys(), max(datasets.values(), key=len), selected.hook_log())
+        self.assertEqual(round_of(selected), max(datasets.values()), selected.hook_log())
+        # `heal` has run before the selected pod's hook could announce its position.
+        if key_count == "growing":
+            self.assertIn(round_of(selected), [datasets[address] for address in ranked], f"{ranked}\n{selected.hook_log()}")
 
 
 for each in range(SEEDS):

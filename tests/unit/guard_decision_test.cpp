@@ -296,21 +296,24 @@ TEST_CASE("A failed repair delays the next one only for the same process") {
     CHECK(key() != first);
 }
 
-TEST_CASE("Only a replica that shows no sign of newer writes has a mere older copy") {
+TEST_CASE("Only a position proves that a node has a mere older copy, and equal key counts do not") {
     FailingOver it;
     const auto is_older = [&](const char* node, const char* kept) {
         const InstanceState state = it.world.look();
-        return has_only_older_copy(it.record, state, *state.node(node), *state.node(kept));
+        return has_only_older_copy(it.record, *state.node(node), *state.node(kept));
     };
     it.lose_links(1);
+    it.world.view("redis-2").applied_offset = Guarded::offset - 100;
+    it.set_keys("redis-2", 5'000);
+    CHECK(is_older("redis-2", "redis-0"));
+    CHECK_FALSE(is_older("redis-0", "redis-2"));
+
     it.restart("redis-1");
     it.restart("redis-2");
     for (const char* name : {"redis-1", "redis-2"}) it.set_keys(name, 1'000);
-    CHECK(is_older("redis-2", "redis-1"));
+    CHECK_FALSE(is_older("redis-2", "redis-1"));
     CHECK_FALSE(is_older("redis-0", "redis-1"));
     CHECK_FALSE(is_older("redis-1", "redis-0"));
-    it.set_keys("redis-2", 1'001);
-    CHECK_FALSE(is_older("redis-2", "redis-1"));
 }
 
 TEST_CASE("A replica that was away while the master accepted writes is promoted only once it has caught up") {
@@ -357,11 +360,13 @@ TEST_CASE("A restarted master does not wait for replicas that had left before it
         CAPTURE(have_left_first);
         Guarded it(hardened_chart());
         it.failover_after = seconds(10);
+        it.set_info("redis-1", "aof_enabled:1\naof_current_size:5000\n");
+        it.poll();
         for (const char* name : {"redis-0", "redis-2"}) it.world.silence(name);
         if (have_left_first) it.poll();
-        restart_from_aof(it, "redis-1", 1'000);
+        restart_from_aof(it, "redis-1", 1'000, 5'000);
         CHECK((it.poll().front() == "keep redis-1") == have_left_first);
-        it.set_keys("redis-1", 0);
+        restart_from_aof(it, "redis-1", 0);
         CHECK(it.poll() == Lines{"detach redis-1", "NO_MASTER redis-1"});
     }
 }
@@ -370,6 +375,7 @@ TEST_CASE("The fence of a restarted master is suspended before it is promoted wi
     Guarded it(hardened_chart());
     it.failover_after = seconds(10);
     for (const char* name : {"redis-0", "redis-2"}) it.world.silence(name);
+    it.set_info("redis-1", "aof_enabled:1\naof_current_size:0\n");
     it.poll();
     it.has_fence = true;
     restart_from_aof(it, "redis-1", 1'000);
@@ -485,7 +491,7 @@ TEST_CASE("A crashed master's RDB from an earlier history is only an older copy"
     const auto is_older_copy = [&](const std::string& replid) {
         restart_from_rdb(it, "redis-1", replid, 2'000);
         const InstanceState state = it.world.look();
-        return has_only_older_copy(it.record, state, *state.node("redis-1"), *state.node("redis-0"));
+        return has_only_older_copy(it.record, *state.node("redis-1"), *state.node("redis-0"));
     };
     CHECK(is_older_copy(history_b));
     it.record.nodes.at("redis-0").has_gap = true;

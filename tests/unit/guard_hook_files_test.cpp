@@ -44,8 +44,8 @@ struct HardenedWithAof {
         const InstanceState state = world.look();
         std::vector<std::string> found;
         for (const rules::HookSuspect& suspect : rules::hook_suspects(state))
-            if (std::string place = rules::files_of_suspect(state, suspect, log); !place.empty())
-                found.push_back(place);
+            if (const rules::SuspectFiles files = rules::files_of_suspect(state, suspect, log); !files.place.empty())
+                found.push_back(files.is_deleted ? "deleted" : files.place);
         return found;
     }
 
@@ -76,6 +76,23 @@ TEST_CASE("Without a guard, the files of an annotated master are offered from it
     // The log is unreadable, or of a later start.
     CHECK(files(100, {}) == saved);
     CHECK(files(100, hook_log("as-replica", "this pod is a replica")) == saved);
+}
+
+TEST_CASE("Files that a hook has deleted for lack of space are a loss, and those of an empty volume are not offered") {
+    HardenedWithAof redis(replaced_at + 100);
+    redis.annotate("version 1\nredis-1 after 2027-01-01T00:00:00Z");
+    const std::vector<std::string> deleted{"deleted"}, kept{"redis-1:/data/redisctl/saved"};
+    CHECK(redis.files(hook_log("crash", "the volume is too full to keep the files in /data/redisctl/saved")) ==
+          deleted);
+    CHECK(redis.files(hook_log("crash", "the volume is too full to keep the files in /data/redisctl/saved.1")) == kept);
+    std::vector<std::string> of_version_4 = hook_log("crash", "the volume is too full to keep the data files");
+    of_version_4.erase(of_version_4.begin() + 1);
+    CHECK(redis.files(of_version_4) == deleted);
+    CHECK(redis.files(hook_log("unknown", "loaded 0 keys without an expiry, from an AOF of 89 bytes")).empty());
+
+    InstanceState state = redis.world.look();
+    rules::report_hook_files(state, "redis-1", {kept.front(), true});
+    CHECK(testing::finding(state, "WRITES_LOST"));
 }
 
 TEST_CASE("A failover adds its silent master to the annotation, but not one whose data it saves itself") {

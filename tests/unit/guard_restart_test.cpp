@@ -13,6 +13,7 @@
 #include <chrono>
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 using namespace redisctl;
@@ -121,7 +122,7 @@ TEST_CASE("A master that crashes without an AOF is replaced at its restart, unle
         it.return_with_rdb_of(1);
         it.detach_all();
         CHECK(it.poll().front() == "keep redis-0");
-        CHECK(it.promote("redis-0").verdict == LossVerdict::kept);
+        CHECK(it.promote("redis-0").verdict == LossVerdict::unconfirmed);
     }
     SUBCASE("it had saved them, and has only sent pings since") {
         for (const int64_t pings : {1, 100}) {
@@ -187,7 +188,7 @@ TEST_CASE("A lagging replica never wins over the master's AOF, whatever their ke
             if (is_rewritten) it.set_info("redis-1", "aof_enabled:1\naof_current_size:100\n");
             it.detach_all();
             CHECK(it.poll().front() == "keep redis-1");
-            CHECK(it.promote("redis-1").verdict == LossVerdict::kept);
+            CHECK(it.promote("redis-1").verdict == (is_rewritten ? LossVerdict::unconfirmed : LossVerdict::kept));
             CHECK(it.record.nodes.at("redis-0").has_older_copy);
         }
     }
@@ -279,20 +280,54 @@ TEST_CASE("The files of a dead master settle whether it had accepted more") {
     it.detach_replicas(1);
     CHECK(it.promote("redis-0").verdict == LossVerdict::unconfirmed);
 
-    const auto verdict_with = [&](int64_t more_keys, int64_t more_bytes) {
+    // The verdict, and whether the files are offered.
+    const auto judge = [&](int64_t more_keys, int64_t more_bytes, const char* stop) {
         guard::GuardRecord record = it.record;
-        guard::account_for_files(
-            record, "redis-1",
-            {UnderLoad::keys_at(it.written) + more_keys, UnderLoad::aof_size_at(it.written) + more_bytes});
+        const int64_t keys = UnderLoad::keys_at(it.written) + more_keys;
+        guard::account_for_files(record, "redis-1", {keys, UnderLoad::aof_size_at(it.written) + more_bytes, {}, stop});
         REQUIRE(record.unreported_losses.size() == 1);
-        const LossVerdict verdict = record.unreported_losses.front().verdict;
-        CHECK(record.nodes.at("redis-1").has_older_copy == (verdict == LossVerdict::kept));
-        return verdict;
+        return std::pair(record.unreported_losses.front().verdict, !record.nodes.at("redis-1").has_older_copy);
     };
-    CHECK(verdict_with(0, 0) == LossVerdict::kept);
-    CHECK(verdict_with(-3, -120) == LossVerdict::kept);
-    CHECK(verdict_with(1, 40) == LossVerdict::lost);
-    CHECK(verdict_with(0, 4'000) == LossVerdict::lost);
+    CHECK(judge(0, 0, "crash") == std::pair(LossVerdict::kept, false));
+    CHECK(judge(0, 0, "power-loss") == std::pair(LossVerdict::unconfirmed, false));
+    CHECK(judge(0, 40, "power-loss") == std::pair(LossVerdict::lost, true));
+    CHECK(judge(0, 4'000, "crash") == std::pair(LossVerdict::lost, true));
+    CHECK(judge(1, 28, "crash") == std::pair(LossVerdict::lost, true));
+    CHECK(judge(0, 28, "crash") == std::pair(LossVerdict::unconfirmed, true));
+    // A rewrite, and an empty volume.
+    CHECK(judge(0, -9'000, "crash") == std::pair(LossVerdict::unconfirmed, true));
+    CHECK(judge(-UnderLoad::keys_at(it.written), -UnderLoad::aof_size_at(it.written), "unknown").first ==
+          LossVerdict::unconfirmed);
+}
+
+TEST_CASE("The request for acknowledgements at a shutdown is no lost write") {
+    UnderLoad it(false);
+    it.world.silence("redis-1");
+    it.poll();
+    it.detach_replicas(1);
+    it.promote("redis-0");
+    guard::account_for_files(it.record, "redis-1", {UnderLoad::keys_at(it.written), {}, 37, "clean"});
+    CHECK(it.record.unreported_losses.front().verdict == LossVerdict::unconfirmed);
+}
+
+TEST_CASE("A restored volume loses to the other volumes, although it has as many keys") {
+    for (const int64_t size : {UnderLoad::aof_size_at(2), int64_t{90'000'000}}) {
+        CAPTURE(size);
+        UnderLoad it(true);
+        for (const char* name : {"redis-0", "redis-2"})
+            it.set_info(name, fmt::format("aof_enabled:1\naof_current_size:{}\n", first_aof_size));
+        it.write_for(20, 0);
+        it.crash();
+        it.poll();
+        it.respond_again();
+        const int64_t keys = UnderLoad::keys_at(it.written);
+        restart_from_aof(it, "redis-1", keys, size);
+        for (const char* name : {"redis-0", "redis-2"}) restart_from_aof(it, name, keys, first_aof_size);
+        for (fleet::Node& node : it.world.instance().nodes) node.uid = "another";
+        it.detach_all();
+        for (const char* name : {"redis-0", "redis-2"}) it.world.view(name).link_down_seconds.reset();
+        CHECK(std::ranges::contains(it.poll(seconds(11)), "keep redis-0"));
+    }
 }
 
 TEST_CASE("A loss is one warning for three days, and an unconfirmed event is only a note") {
@@ -417,12 +452,12 @@ TEST_CASE("The Pending successor of a deleted master's pod is not deleted") {
     CHECK(it.poll(seconds(10)).front() == "promote in 0 ms");
 }
 
-TEST_CASE("An AOF that has lost its last second is a loss, also with all keys, but a rewritten one is not") {
+TEST_CASE("An AOF that has lost its last second is a loss, also with all keys, but a rewritten one is only unknown") {
     const int64_t last_size = UnderLoad::aof_size_at(25), cut = last_size - bytes_per_poll;
     struct Case {
         int64_t size, base_size, lost_bytes;
     };
-    for (const Case one : {Case{cut, 100, bytes_per_poll}, Case{cut, cut - 50, 0}, Case{9'000, 100, 0}}) {
+    for (const Case one : {Case{cut, 100, bytes_per_poll}, Case{cut, cut - 50, 0}, Case{9'000, 8'000, 0}}) {
         CAPTURE(one.size);
         CAPTURE(one.base_size);
         UnderLoad it(true);
@@ -434,7 +469,7 @@ TEST_CASE("An AOF that has lost its last second is a loss, also with all keys, b
                     fmt::format("aof_enabled:1\naof_current_size:{}\naof_base_size:{}\n", one.size, one.base_size));
         const model::LostWrites event = it.promote("redis-1");
         CHECK(event.bytes == one.lost_bytes);
-        CHECK((event.verdict == LossVerdict::lost) == (one.lost_bytes > 0));
+        CHECK(event.verdict == (one.lost_bytes > 0 ? LossVerdict::lost : LossVerdict::unconfirmed));
     }
 }
 

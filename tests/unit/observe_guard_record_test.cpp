@@ -40,14 +40,23 @@ TEST_CASE("A guard's record keeps every later field, and large offsets") {
     node.left_at_offset = 7;
     node.succession = {1, 2, true};
     node.has_older_copy = true;
+    node.aof = {"run-0", "uid", "a", 1, 2, 3, 4, true};
     node.refused_writes_at = record.loading_at = record.cannot_save_since = time;
     record.stale_endpoints_since = record.other_master_since = record.beside_master_since = time;
     record.master_pod_uid = record.guard_namespace = record.guard_pod = "name";
     record.recent_offsets = {{time, 1}, {time, 2}};
-    record.master_data = {"redis-1", "run-1", "a", time, 1, 2, 3, 4, 5, 6, true};
+    record.master_data = {"redis-0", "run-1", "a", time, 1, 2, 3, 4, 5, 6, true};
     record.unreported_losses = {{60, "redis-0", "redis-1", model::LostWrites::Verdict::kept, 1, 2, 3}};
     record.restarts = {2, "run-2", time};
     CHECK(observe::parse_guard_record(observe::guard_record_text(record)) == record);
+}
+
+TEST_CASE("The master's AOF in a record of 1.1 becomes that of its node") {
+    model::GuardRecord record = observe::parse_guard_record(first_version()).value();
+    record.master_pod_uid = "uid";
+    record.master_data = {"redis-0", "run-0", "a", *record.observed_at, 1, 2, 3, 4, 5, 6};
+    const model::RecordedAof expected{"run-0", "uid", "a", 1, 6, 4};
+    CHECK(observe::parse_guard_record(observe::guard_record_text(record))->nodes.at("redis-0").aof == expected);
 }
 
 TEST_CASE("A guard's record of an unknown version is not used") {

@@ -1,6 +1,7 @@
 #include "attachment/known_gaps.h"
 
 #include "attachment/master_data.h"
+#include "attachment/recorded_positions.h"
 #include "model/guard_timing.h"
 #include "model/hardening.h"
 #include "model/replication.h"
@@ -173,6 +174,7 @@ bool is_outdated_by_record(const model::GuardRecord& record, const InstanceState
     return std::ranges::any_of(state.nodes, [&](const NodeState& other) {
         if (&other == &node || !has_loaded_data(state.view_of(other.name))) return false;
         if (model::lacks_most_keys_of(*other.view, *node.view)) return false;
+        if (redis::contains(recorded_position(record, node), recorded_position(record, other))) return false;
         const bool has_copied_node = other.is_connected_replica() && other.master_node == node.name;
         if (has_copied_node) return false;
         const bool is_on_last_history =
@@ -205,11 +207,10 @@ void record_replaced_nodes(model::GuardRecord& record, const NodeState& successo
     const bool gives_up_writes = has_known_gap(record, successor);
     // Even a replica that had left can then be ahead.
     const bool goes_back = successor.name == record.master && is_from_older_rdb(record, *successor.view);
-    const bool has_only_own_files =
-        successor.is_replica() && successor.view->link_up != true && successor.view->link_down_seconds.value_or(-1) < 0;
+    const bool has_restarted = successor.is_replica() && has_only_own_files(successor);
     for (auto& [name, entry] : record.nodes) {
         // A replica that is away may have stopped later. Like an old master, it is saved before it is attached.
-        const bool may_have_more = (gives_up_writes || has_only_own_files) && !entry.has_gap;
+        const bool may_have_more = (gives_up_writes || has_restarted) && !entry.has_gap;
         if (may_have_more && name != successor.name) entry.was_master = true;
         const bool has_those_writes = goes_back || (gives_up_writes && !entry.has_gap);
         if (name != record.master && !has_those_writes) continue;

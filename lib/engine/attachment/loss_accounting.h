@@ -2,7 +2,8 @@
 // Pure.
 //
 // The evidence comes in two parts. At the promotion, the new master is compared with the last poll of the old one. When
-// the old master returns, its data shows what it accepted after that poll.
+// the old master returns, its data shows what it accepted after that poll. Until that proves otherwise, its last
+// writes count as unknown.
 #pragma once
 
 #include "changes/plan/plan.h"
@@ -23,6 +24,7 @@ struct LoadedData {
     int64_t keys_without_expiry = 0;
     std::optional<int64_t> aof_size = {};
     std::optional<int64_t> bytes_ahead = {};  // of an RDB, compared with the master's copy of its history
+    std::string stop = {};                    // how the previous process ended, if a start hook has logged that
 };
 
 // For a replaced node that has restarted. Also sets its has_older_copy.
@@ -35,7 +37,7 @@ void account_for_returned_nodes(model::GuardRecord& record, const InstanceState&
 void account_for_divergent_writes(model::GuardRecord& record, const changes::DivergentWrites& writes,
                                   model::WallTime now);
 
-// For a master whose files can lack its last writes, as after a power loss.
-void account_for_unclean_stop(model::GuardRecord& record);
+// For a replaced node whose last writes may be gone, as after a power loss, or whose saved files were deleted.
+void account_for_lost_files(model::GuardRecord& record, const std::string& node, model::LostWrites::Verdict verdict);
 
 }  // namespace redisctl::guard

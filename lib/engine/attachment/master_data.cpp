@@ -1,23 +1,24 @@
 #include "attachment/master_data.h"
 
 #include "model/guard_timing.h"
+#include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
 #include "redis/statistics.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace redisctl::guard {
 
 namespace {
 
-constexpr int64_t master_ping_bytes = 14;
-
 // A save lowers the count of changes, and pings do not raise it.
 bool has_changed_since(const model::MasterData& before, const model::MasterData& now) {
     if (now.unsaved_changes > before.unsaved_changes) return true;
-    return now.unsaved_changes < before.unsaved_changes && !may_be_pings(now.offset - before.offset);
+    return now.unsaved_changes < before.unsaved_changes &&
+           redis::writes_in(now.offset - before.offset) == redis::Writes::certain;
 }
 
 // Keeps the newest sample that is at least timing::ordinary_lag old, and the later ones.
@@ -84,17 +85,43 @@ std::optional<int64_t> aof_size_of(const redis::NodeView& view) {
            redis::info_count(view, "aof_buffer_length").value_or(0);
 }
 
-bool may_be_pings(int64_t bytes) {
-    return bytes % master_ping_bytes == 0;
+void record_aof(model::RecordedNode& entry, const NodeState& node) {
+    const redis::NodeView& view = *node.view;
+    const std::optional<int64_t> size = aof_size_of(view);
+    // A master that has had neither a replica nor a write still has the history of its files.
+    const bool has_new_history = view.backlog_active == true || view.wanted_replicas == 0;
+    const bool knows_offset = node.is_master() ? has_new_history : node.is_connected_replica();
+    if (!size || !knows_offset || view.loading == true) return;
+    const bool is_being_rewritten = redis::info_count(view, "aof_rewrite_in_progress") == 1 ||
+                                    redis::info_count(view, "aof_rewrite_scheduled") == 1;
+    // After a full resync, the files have the old data until their rewrite ends.
+    if (is_being_rewritten && node.is_replica()) return;
+
+    model::RecordedAof aof{view.run_id, node.uid,
+                           view.replid, redis::offset_of(view).value_or(0),
+                           *size,       redis::keys_without_expiry(view),
+                           0,           is_being_rewritten};
+    if (const auto& before = entry.aof; before && before->run_id == aof.run_id && before->replid == aof.replid) {
+        const int64_t growth = aof.size - before->size, unlogged = aof.offset - before->offset - growth;
+        if (growth >= 0 && redis::writes_in(unlogged) == redis::Writes::certain) aof.unlogged_bytes = unlogged;
+    }
+    entry.aof = std::move(aof);
+}
+
+bool has_only_own_files(const NodeState& node) {
+    const redis::NodeView& view = *node.view;
+    if (view.loading == true) return false;
+    if (!node.is_master()) return view.link_up != true && !view.link_down_seconds;
+    // Before Redis 7.0, the promotion of a server that has only loaded an AOF ends its previous history at offset 0.
+    return !aof_size_of(view) || model::has_never_replicated(view) || view.second_offset.value_or(0) <= 1;
 }
 
 int64_t missing_bytes(const model::MasterData& data, int64_t offset, const redis::NodeView& view) {
-    // Between a write and the poll that notices it.
-    constexpr int64_t most_pings = 3;
     const int64_t missing = std::max<int64_t>(data.written_offset - offset, 0);
     const bool has_same_keys = redis::keys_without_expiry(view) == data.keys_without_expiry;
-    const bool was_idle = data.unsaved_changes == 0 || missing <= most_pings * master_ping_bytes;
-    return has_same_keys && was_idle && may_be_pings(missing) ? 0 : missing;
+    // Pings also come between a write and the poll that notices it.
+    const bool was_idle = data.unsaved_changes == 0 || missing <= redis::most_idle_bytes;
+    return has_same_keys && was_idle && redis::writes_in(missing) != redis::Writes::certain ? 0 : missing;
 }
 
 }  // namespace redisctl::guard

@@ -27,8 +27,11 @@ const model::MasterData* data_of_master(const model::GuardRecord& record);
 // With the bytes that have yet to be written. nullopt without an AOF.
 std::optional<int64_t> aof_size_of(const redis::NodeView& view);
 
-// Whether this many bytes of the replication stream can consist of the master's pings.
-bool may_be_pings(int64_t bytes);
+// Takes in a poll of any node that responds.
+void record_aof(model::RecordedNode& entry, const NodeState& node);
+
+// Whether the process has loaded its files, and has not resynced since.
+bool has_only_own_files(const NodeState& node);
 
 // How many bytes a dataset lacks that ends at `offset` of that history; 0 if it lacks only pings.
 int64_t missing_bytes(const model::MasterData& data, int64_t offset, const redis::NodeView& view);

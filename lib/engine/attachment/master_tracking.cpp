@@ -2,6 +2,8 @@
 
 #include "attachment/known_gaps.h"
 #include "attachment/loss_accounting.h"
+#include "attachment/master_data.h"
+#include "attachment/recorded_positions.h"
 #include "attachment/restarted_master.h"
 #include "model/data_comparison.h"
 #include "model/guard_timing.h"
@@ -35,11 +37,12 @@ InstanceState as_before_detachment(InstanceState state, const GuardRecord& recor
     return state;
 }
 
-// An AOF keeps no history, and a power failure truncates it. Keys that expire stay on a replica without a master.
-bool has_keys_beyond_aof_of(const redis::NodeView& replica, const redis::NodeView& master) {
-    const bool followed_it = replica.link_down_seconds && model::restarted_since_link_loss(master, replica);
-    const bool is_incomparable = redis::compare(replica, master).replid.empty();
-    return followed_it && is_incomparable && redis::keys_without_expiry(replica) > redis::keys_without_expiry(master);
+// A master's AOF also grows with writes of its own, so only a replica's says where its history ends.
+model::RankingEvidence recorded_evidence(const InstanceState& state, const GuardRecord& record) {
+    model::RankingEvidence evidence;
+    for (const NodeState& node : state.nodes)
+        if (node.is_replica()) evidence.positions.emplace(node.name, recorded_position(record, node));
+    return evidence;
 }
 
 // Of several masters, the first of:
@@ -197,6 +200,7 @@ void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now)
         model::RecordedNode& entry = record.nodes[node.name];
         const bool died_during_poll = node.view->good_replicas && !node.settings;
         if (!died_during_poll) record_minimum(entry, node, master != nullptr);
+        record_aof(entry, node);
         entry.run_id = node.view->run_id;
         entry.pod_uid = node.uid;
         if (!died_during_poll) entry.fence = model::self_fence_of(state, node);
@@ -214,6 +218,20 @@ void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now)
     });
 }
 
+// A poll can come between a crash and the kubelet's report. No machine reboots within that time.
+void record_crash(GuardRecord& record, const InstanceState& state, WallTime now) {
+    constexpr std::chrono::seconds shortest_reboot{10};
+    const NodeState* node = state.node(record.master);
+    const model::MasterData* data = data_of_master(record);
+    if (node == nullptr || node->uid != record.master_pod_uid || data == nullptr ||
+        now - data->seen_at > shortest_reboot)
+        return;
+    const bool has_ended =
+        node->view ? node->view->run_id != record.master_run_id : rules::is_stopped(state, *node, *node->error());
+    model::RecordedNode& entry = record.nodes[record.master];
+    if (has_ended && !entry.replaced_at) entry.was_cut_off = false;
+}
+
 // Call it before a restarted master is accepted again.
 void record_restart(GuardRecord& record, const InstanceState& state, WallTime now) {
     const NodeState* node = state.node(record.master);
@@ -226,12 +244,23 @@ void record_restart(GuardRecord& record, const InstanceState& state, WallTime no
     if (node->uid == record.master_pod_uid && node->view->run_id != record.restarts.run_id)
         record.restarts = {recent_restarts(record, now) + 1, node->view->run_id, now};
 
-    const bool has_best_data = has_restarted_with_best_data(record, state);
+    // Without a start hook, nothing shows whether its machine has lost power while no guard was polling.
+    const bool was_unobserved =
+        record.observed_at && now - *record.observed_at > timing::restart_link_margin + record.interval;
+    if (was_unobserved && !model::is_hardened(state)) record.nodes[record.master].was_cut_off = true;
+
+    if (!has_only_own_files(*node)) return;
+    const redis::Position files = recorded_position(record, *node);
+    const bool are_complete =
+        files.source == redis::Position::Source::complete_files && has_complete_files(record, *node);
     for (auto& [name, entry] : record.nodes) {
         const NodeState* other = state.node(name);
-        const bool is_plain_replica =
-            other != nullptr && other->is_replica() && !entry.was_master && !entry.replaced_at;
-        if (is_plain_replica && other != node) entry.has_older_copy = has_best_data && !is_loading_data(*other);
+        if (other == node || entry.was_master || entry.replaced_at) continue;
+        const bool has_loaded = other != nullptr && other->is_replica() && !is_loading_data(*other);
+        // A restart from an AOF ends the common history, but not what an earlier comparison has shown.
+        const bool is_contained = has_loaded && redis::contains(files, recorded_position(record, *other));
+        entry.has_older_copy =
+            is_contained || (are_complete && (entry.has_older_copy || other == nullptr || !other->view));
     }
 }
 
@@ -289,6 +318,7 @@ void update_record(GuardRecord& record, const InstanceState& state, WallTime now
         record = std::move(fresh);
     }
     record_silent_successor(record, state);
+    record_crash(record, state, now);
     record_restart(record, state, now);
     if (const NodeState* master = accepted_master(state, record, now))
         record_promotion(record, *master);
@@ -361,8 +391,19 @@ model::DataRanking rank_with_record(const InstanceState& state, const GuardRecor
     const InstanceState attached = as_before_detachment(state, record);
     const Millis outage = now - record.outage_since.value_or(now);
     model::RankedNodes holders = model::data_holders(attached);
+    model::RankedNodes newer = holders;
+    const NodeState* restarted = restarted_master(record, state);
+    std::erase_if(newer, [&](const NodeState* node) {
+        if (restarted == nullptr || node->name == record.master || is_loading_data(*node)) return true;
+        return !is_newer_than_files(record, *node, *restarted);
+    });
+    if (!newer.empty()) holders = newer;
     std::erase_if(holders, [&](const NodeState* node) { return is_outdated_by_record(record, state, *node); });
-    return model::rank_data(attached, holders, {.longest_link_age = outage + timing::restart_link_margin});
+    // A gap only says that a node may lack what the master had, and the master's files are older still.
+    if (holders.empty()) holders = newer;
+    model::RankingEvidence evidence = recorded_evidence(state, record);
+    evidence.longest_link_age = outage + timing::restart_link_margin;
+    return model::rank_data(attached, holders, evidence);
 }
 
 const NodeState* replica_with_lost_data(const InstanceState& state, const GuardRecord& record,
@@ -380,11 +421,12 @@ const NodeState* replica_with_lost_data(const InstanceState& state, const GuardR
                                  entry->second.linked_at >= outage_start - timing::restart_link_margin;
         const bool has_more = model::has_data_that_master_lost(*node.view, *master.view) ||
                               model::has_writes_after_rdb_of(*node.view, *master.view) ||
-                              (was_in_sync && has_keys_beyond_aof_of(*node.view, *master.view));
+                              ((was_in_sync || master.name == record.master) && has_only_own_files(master) &&
+                               is_newer_than_files(record, node, master));
         if (has_more) holders.push_back(&node);
     }
     if (holders.empty()) return nullptr;
-    const model::DataRanking ranking = model::rank_data(attached, holders);
+    const model::DataRanking ranking = model::rank_data(attached, holders, recorded_evidence(state, record));
     return state.node(ranking.best.empty() ? ranking.choices.front() : ranking.best.front());
 }
 

@@ -1,7 +1,4 @@
 // Compares the files that the recorded master has loaded after a restart with the other nodes' data. Pure.
-//
-// An AOF has no replication offset. But it grows by at most as many bytes as the replication stream, so its size at the
-// last poll and its size now give a lower bound for the offset that it reaches.
 #pragma once
 
 #include "model/guard_record.h"
@@ -15,7 +12,7 @@ const NodeState* restarted_master(const model::GuardRecord& record, const Instan
 // Whether its files have every write that a poll has seen. `master` is a restarted_master().
 bool has_complete_files(const model::GuardRecord& record, const NodeState& master);
 
-// Whether the node shows a sign of writes that those files lack.
+// Whether the node's data should replace those files.
 bool is_newer_than_files(const model::GuardRecord& record, const NodeState& node, const NodeState& master);
 
 // Whether the master has restarted with an AOF or a complete RDB, and no node that responds has newer data.

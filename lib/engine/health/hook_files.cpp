@@ -46,9 +46,9 @@ void add_hook_file_findings(Context& context, std::vector<InstanceState>& instan
     const Deadline deadline = Deadline::after(Millis(3'000));
     for (const HookLogRead& read : reads) {
         const auto lines = kube::await_log_lines(client, *read.log, deadline).value_or(std::vector<std::string>());
-        const std::string place = rules::files_of_suspect(*read.state, read.suspect, lines);
-        if (place.empty() || (!read.suspect.is_annotated && has_active_guard(client, *read.state))) continue;
-        rules::report_hook_files(*read.state, read.suspect.node->name, place);
+        const rules::SuspectFiles files = rules::files_of_suspect(*read.state, read.suspect, lines);
+        if (files.place.empty() || (!read.suspect.is_annotated && has_active_guard(client, *read.state))) continue;
+        rules::report_hook_files(*read.state, read.suspect.node->name, files);
     }
 }
 

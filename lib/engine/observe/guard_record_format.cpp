@@ -84,6 +84,37 @@ Json stored_succession(const model::Succession& succession) {
     return object;
 }
 
+Json stored_aof(const model::RecordedAof& aof) {
+    return {{"runId", aof.run_id},
+            {"podUid", aof.pod_uid},
+            {"replid", aof.replid},
+            {"offset", aof.offset},
+            {"size", aof.size},
+            {"keysWithoutExpiry", aof.keys_without_expiry},
+            {"unloggedBytes", aof.unlogged_bytes},
+            {"isBeingRewritten", aof.is_being_rewritten}};
+}
+
+model::RecordedAof parse_recorded_aof(const Json& object) {
+    return {.run_id = text_at(object, "runId"),
+            .pod_uid = text_at(object, "podUid"),
+            .replid = text_at(object, "replid"),
+            .offset = stored_offset_at(object, "offset").value_or(0),
+            .size = stored_offset_at(object, "size").value_or(0),
+            .keys_without_expiry = stored_number_at(object, "keysWithoutExpiry").value_or(0),
+            .unlogged_bytes = stored_number_at(object, "unloggedBytes").value_or(0),
+            .is_being_rewritten = stored_flag_at(object, "isBeingRewritten")};
+}
+
+// Version 1.1 recorded only the master's AOF, with its other data.
+void migrate_masters_aof(model::GuardRecord& record) {
+    const std::optional<model::MasterData>& data = record.master_data;
+    const auto entry = data && data->aof_size ? record.nodes.find(data->node) : record.nodes.end();
+    if (entry == record.nodes.end() || entry->second.aof) return;
+    entry->second.aof = {data->run_id, record.master_pod_uid, data->replid,
+                         data->offset, *data->aof_size,       data->keys_without_expiry};
+}
+
 Json stored_node(const model::RecordedNode& node) {
     Json object{{"runId", node.run_id},
                 {"podUid", node.pod_uid},
@@ -99,6 +130,7 @@ Json stored_node(const model::RecordedNode& node) {
     if (node.was_cut_off) object["wasCutOff"] = true;
     store_if_set(object, "leftAtOffset", node.left_at_offset);
     if (node.succession) object["succession"] = stored_succession(*node.succession);
+    if (node.aof) object["aof"] = stored_aof(*node.aof);
     if (node.has_older_copy) object["hasOlderCopy"] = true;
     store_if_set(object, "refusedWritesAtMs", node.refused_writes_at);
     return object;
@@ -122,6 +154,7 @@ model::RecordedNode parse_recorded_node(const Json& object) {
     if (const Json* succession = stored_object_at(object, "succession"))
         node.succession = {stored_number_at(*succession, "keysWithoutExpiry"), stored_offset_at(*succession, "aofSize"),
                            stored_flag_at(*succession, "isLoss")};
+    if (const Json* aof = stored_object_at(object, "aof")) node.aof = parse_recorded_aof(*aof);
     node.has_older_copy = stored_flag_at(object, "hasOlderCopy");
     node.refused_writes_at = stored_time_at(object, "refusedWritesAtMs");
     return node;
@@ -232,6 +265,7 @@ std::optional<model::GuardRecord> parse_guard_record(std::string_view text) {
     if (const auto after = stored_number_at(object, "failoverAfterMs")) record.failover_after = Millis(*after);
     if (const auto nodes = object.find("nodes"); nodes != object.end() && nodes->is_object())
         for (const auto& entry : nodes->items()) record.nodes[entry.key()] = parse_recorded_node(entry.value());
+    migrate_masters_aof(record);
     return record;
 }
 

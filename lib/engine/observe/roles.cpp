@@ -4,6 +4,7 @@
 #include "kube/reads.h"
 #include "kube/revision.h"
 #include "model/join.h"
+#include "observe/announced_positions.h"
 #include "observe/container_logs.h"
 #include "observe/initial_master.h"
 #include "observe/members/reported_nodes.h"
@@ -160,6 +161,7 @@ Result<Observation> roles(Context& context, Extras extras, Purpose purpose) {
         refresh_views(context, instances, views);
     }
     ask_for_refused_writes(context, instances, views, extras == Extras::everything);
+    ask_for_announced_positions(context, instances, views);
     if (extras != Extras::none) ask_proxies(context, instances, views);
     await_proxy_logs(context, proxy_logs, result);
     if (listing) sets = kube::await(*context.client(), *listing, Deadline::after(fleet::stateful_sets_timeout));

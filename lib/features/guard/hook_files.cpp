@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <utility>
 
 namespace redisctl::guard {
 
@@ -31,17 +32,10 @@ bool is_direct_successor(const model::GuardRecord& record, const NodeState& mast
     return has_run_since && entry->second.linked_at <= replaced.replaced_at;
 }
 
-// The guard's last poll may be older than the files that the master has loaded. An AOF is complete after a crash; an
-// RDB is not, and then only a replica that has kept running shows what came after it.
-bool may_have_lost_last_writes(const InstanceState& state, const model::GuardRecord& record, const std::string& stop) {
-    if (stop == "power-loss") return true;
-    const auto has_kept_running = [&](const NodeState& node) {
-        if (!node.is_replica()) return false;
-        const std::chrono::seconds uptime(node.view->uptime_seconds.value_or(0) - 1);  // it is rounded
-        return record.observed_at && *record.observed_at - uptime < record.nodes.at(record.master).replaced_at;
-    };
-    const bool has_aof = aof_size_of(*state.view_of(record.master)).has_value();
-    return stop == "crash" && !has_aof && std::ranges::none_of(state.nodes, has_kept_running);
+// An AOF is complete after a crash, but an RDB is not, and a replica may have lagged.
+bool may_have_lost_last_writes(const NodeState& master, const rules::HookOutcome& outcome) {
+    const bool has_older_rdb = outcome.stop == "crash" && !aof_size_of(*master.view);
+    return outcome.stop == "power-loss" || has_older_rdb || outcome.has_copied_peer;
 }
 
 }  // namespace
@@ -78,9 +72,13 @@ std::map<std::string, std::string> HookFiles::find(GuardIo& io, const InstanceSt
             outcome.directory.clear();
         if (outcome.is_running && !search.give_up_at.passed()) continue;
         if (outcome.keys_without_expiry)
-            account_for_files(record, name, {*outcome.keys_without_expiry, outcome.aof_size, outcome.bytes_ahead});
-        if (node == master && may_have_lost_last_writes(state, record, outcome.stop)) account_for_unclean_stop(record);
+            account_for_files(record, name,
+                              {*outcome.keys_without_expiry, outcome.aof_size, outcome.bytes_ahead, outcome.stop});
+        if (node == master && may_have_lost_last_writes(*master, outcome))
+            account_for_lost_files(record, name, model::LostWrites::Verdict::unconfirmed);
         if (entry.has_older_copy) outcome.directory.clear();
+        if (outcome.is_deleted && !std::exchange(outcome.directory, "").empty())
+            account_for_lost_files(record, name, model::LostWrites::Verdict::lost);
         found[name] = outcome.directory.empty() ? "" : rules::restorable_path(*node, *hook, outcome.directory);
     }
     return found;

@@ -1,5 +1,5 @@
-// The guard saves every dataset whose history it cannot compare. Its record shows which are only older copies of the
-// master's data. Pure.
+// The guard saves every dataset whose history it cannot compare. Its record may prove that one is only an older copy of
+// the master's data. Pure.
 #pragma once
 
 #include "model/guard_record.h"
@@ -9,7 +9,6 @@ namespace redisctl::guard {
 
 // All arguments are from before the repair that makes or keeps `kept` the master. The node must have accepted no write
 // of its own.
-bool has_only_older_copy(const model::GuardRecord& record, const InstanceState& state, const NodeState& node,
-                         const NodeState& kept);
+bool has_only_older_copy(const model::GuardRecord& record, const NodeState& node, const NodeState& kept);
 
 }  // namespace redisctl::guard

@@ -42,6 +42,15 @@ std::string best_replica_of_recorded_history(const Situation& situation) {
     return has_conflict && best != nullptr ? best->name : "";
 }
 
+// A failover would leave this choice to the user, with a recommendation from key counts. The record may know better.
+std::string choice_among_restarted_replicas(const Situation& situation) {
+    std::string recommended = failover::best_restarted_replica(situation.state);
+    if (recommended.empty()) return {};
+    const model::DataRanking ranking = rank_with_record(situation.state, situation.record, situation.now);
+    if (ranking.confidence < model::Confidence::presumed || ranking.is_best(recommended)) return recommended;
+    return ranking.best.front();
+}
+
 // Turns the table's response into this poll's actions.
 class OutageResponder {
   public:
@@ -249,7 +258,7 @@ failover::SwitchOptions failover_options(const Situation& situation, const actio
     options.postpones_saves = true;
     options.failed = record.master;
     options.delete_old_pod = action.deletes_pod;
-    options.promote = failover::best_restarted_replica(situation.state);  // no user is there to choose
+    options.promote = choice_among_restarted_replicas(situation);
     if (options.promote == record.master) options.promote.clear();
     if (options.promote.empty()) options.promote = best_replica_of_recorded_history(situation);
     options.avoid = OutageFacts(situation).stale_nodes();

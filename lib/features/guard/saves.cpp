@@ -84,7 +84,7 @@ Result<void> Saves::start(const InstanceState& state, const action::Save& reques
     Save save{node.view->run_id, record_.master_run_id, unsaved_changes_of(node), request.has_returned};
     TRY_ASSIGN(save.job, io_.start(job::Save{node.name, record_.master, directory}));
     const auto older = older_copies_.find(node.name);
-    save.is_older_copy = request.has_returned ? has_only_older_copy(record_, state, node, *state.node(record_.master))
+    save.is_older_copy = request.has_returned ? has_only_older_copy(record_, node, *state.node(record_.master))
                                               : older != older_copies_.end() &&
                                                     older->second == std::pair(save.run_id, save.master_run_id);
     save.error = saves_[node.name].error;
@@ -96,7 +96,7 @@ Result<void> Saves::start(const InstanceState& state, const action::Save& reques
 
 void Saves::note_older_copies(const InstanceState& before, const NodeState& kept) {
     for (const NodeState& node : before.nodes)
-        if (&node != &kept && node.is_replica() && kept.view && has_only_older_copy(record_, before, node, kept))
+        if (&node != &kept && node.is_replica() && has_only_older_copy(record_, node, kept))
             older_copies_[node.name] = {node.view->run_id, kept.view->run_id};
 }
 

@@ -20,7 +20,8 @@ constexpr Millis file_listing_timeout{15'000}, file_deletion_timeout{60'000};
 
 // Both take the data directory as $0. Only what the hooks write is listed, so any other file stays.
 constexpr const char* list_hook_files = R"(cd "$0" || exit
-for file in redisctl.pid redisctl/boot redisctl/master redisctl/pid redisctl/position redisctl/position.new \
+for file in redisctl.pid redisctl/boot redisctl/history redisctl/master redisctl/pid redisctl/position \
+  redisctl/history.new redisctl/position.new \
   redisctl/previous redisctl/saved redisctl/saved.[0-9] redisctl/source redisctl/start-hook.log redisctl/stop \
   redisctl/stop-hook.log redisctl/was-replica; do
   [ ! -e "$file" ] || echo "$file"

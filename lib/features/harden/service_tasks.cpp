@@ -7,6 +7,7 @@
 #include "kube/changes.h"
 #include "kube/own_objects.h"
 #include "kube/request.h"
+#include "model/data_position.h"
 #include "model/data_ranking.h"
 #include "model/hardening.h"
 #include "model/isolation.h"
@@ -65,24 +66,6 @@ Error no_pod_to_select(const InstanceState& state, std::string_view why, const s
             fmt::format("a master Service is missing or has no selector, and {}", why), hint, "NO_MASTER"};
 }
 
-// An AOF has no replication offset, so a start hook that waits announces when its files were last written.
-std::optional<int64_t> announced_last_write(const NodeState& node) {
-    constexpr std::string_view prefix = "redisctl-last-write:";
-    if (!node.clients || node.view->link_down_seconds >= 0) return std::nullopt;
-    for (const redis::ConnectedClient& client : *node.clients)
-        if (client.name.starts_with(prefix)) return parse_int(client.name.substr(prefix.size()));
-    return std::nullopt;
-}
-
-// nullptr unless the start hook of each node is waiting with the files that it has loaded.
-const NodeState* newest_of_waiting_nodes(const model::RankedNodes& nodes) {
-    const auto is_waiting = [](const NodeState* node) { return announced_last_write(*node).has_value(); };
-    if (nodes.empty() || !std::ranges::all_of(nodes, is_waiting)) return nullptr;
-    return std::ranges::max(nodes, {}, [](const NodeState* node) {
-        return std::pair(announced_last_write(*node), redis::key_count(*node->view));
-    });
-}
-
 // The pod that a Service without a selector should lead to. The other pods then replace their data with its own.
 Result<std::string> pod_to_select(const InstanceState& state, const std::string& initial) {
     if (state.masters.claimed.size() > 1)
@@ -111,7 +94,9 @@ Result<std::string> pod_to_select(const InstanceState& state, const std::string&
     const model::DataRanking ranking = model::rank_data(state, nodes);
     if (ranking.confidence == model::Confidence::proven) return state.node(ranking.best.front())->pod;
     // The pod's hook compares the data again before it promotes it, and the others keep the files that it replaces.
-    if (const NodeState* newest = newest_of_waiting_nodes(nodes)) return newest->pod;
+    const auto has_waiting_hook = [](const NodeState* node) { return model::announced_position(*node).has_value(); };
+    if (!nodes.empty() && std::ranges::all_of(nodes, has_waiting_hook))
+        return state.node(ranking.best.empty() ? ranking.choices.front() : ranking.best.front())->pod;
     // Anything else needs `heal`, which saves the other nodes' data first.
     return fail(no_pod_to_select(state, "the nodes have different data", Hint("heal")));
 }

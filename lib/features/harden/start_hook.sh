@@ -55,7 +55,7 @@ call() {
 read_info() {
   role='' run_id='' process_id='' loading='' aof='' keys=0 replid='' replid2='' offset=0
   master_host='' master_port='' link='' syncing='' idle=-1 down=-1 serves_resync=''
-  has_replica='' good_replicas='' expiring_keys=0 aof_size=0
+  has_replica='' good_replicas='' expiring_keys=0 aof_size=0 is_rewriting='' second_offset=-1 has_backlog=''
   reply=$(call "$1" "$2" info "$3" | tr -d '\r')
   for line in $reply; do
     value=${line#*:}
@@ -66,9 +66,12 @@ read_info() {
       loading:*) loading=$value ;;
       aof_enabled:*) aof=$value ;;
       aof_current_size:* | aof_buffer_length:*) aof_size=$((aof_size + value)) ;;
+      aof_rewrite_in_progress:1 | aof_rewrite_scheduled:1) is_rewriting=1 ;;
       master_replid:*) replid=$value ;;
       master_replid2:*) replid2=$value ;;
       master_repl_offset:*) offset=$value ;;
+      second_repl_offset:*) second_offset=$value ;;
+      repl_backlog_active:1) has_backlog=1 ;;
       master_host:*) master_host=$value ;;
       master_port:*) master_port=$value ;;
       master_link_status:*) link=$value ;;
@@ -84,7 +87,9 @@ read_info() {
         ;;
     esac
   done
-  lasting_keys=$((keys - expiring_keys))
+  lasting_keys=$((keys - expiring_keys)) previous_history='- 0'
+  [ "$second_offset" -lt 1 ] || previous_history="$replid2 $((second_offset - 1))"
+  position="$replid $offset $offset $previous_history replica $lasting_keys"
   [ "$link" = up ] || idle=$down # -1: it has not had a master since it started
   [ -n "$role" ] && return
   reply=$(echo "$reply" | sed -n '/./{p;q;}')
@@ -125,7 +130,7 @@ find_how_server_stopped() {
 
 # A full resync replaces the data files. Hard links keep them without a copy.
 link_data_files() {
-  read -r aof_replid aof_start <"$state/position" && carry_position_over_rewrite
+  [ -z "$aof_replid" ] || carry_position_over_rewrite
   rm -rf "$state/previous"
   mkdir "$state/previous"
   for name in $files; do
@@ -133,7 +138,7 @@ link_data_files() {
       [ ! -f "$file" ] || ln "$file" "$state/previous/" || log "cannot link $file, so a resync will replace it unsaved"
     done
   done
-  [ ! -s "$state/position" ] || write_aof_position "$aof_replid" "$aof_start"
+  [ -z "$aof_replid" ] || write_state position "$aof_replid $aof_start"
 }
 
 # add_aof_size SIGN FILE
@@ -173,12 +178,6 @@ save_replaced_files() {
   done
   [ -n "$has_data" ] || return 0
   rm -rf "$state/saved.1"
-  size=$(du -sk "$state/previous" | sed 's/[^0-9].*//')
-  free=$(df -Pk "$dir" | sed -n '2s/.* \([0-9][0-9]*\)  *[0-9]*% .*/\1/p')
-  if [ "${free:-0}" -lt $((4 * ${size:-1})) ]; then
-    log "the volume is too full to keep the data files that the resync replaced"
-    return
-  fi
   # Files stay where `redisctl status` offers them, and rollouts displace none.
   saved=$state/saved.1
   [ "$first_stop" = as-replica ] || for saved in "$state/saved" "$state/saved.2" "$state/saved.3"; do
@@ -188,6 +187,33 @@ save_replaced_files() {
   mv "$state/previous" "$saved"
   true >"$saved/now" && rm "$saved/now" # the directory's time is when it was saved
   log "the data files that the resync replaced stay in $saved for three days"
+  make_room_to_save
+}
+
+# A save writes a new file beside the old one. One that is running has used a
+# part of that space already.
+lacks_room_to_save() {
+  free=$(df -Pk "$dir" | sed -n '2s/.* \([0-9][0-9]*\)  *[0-9]*% .*/\1/p') largest=0
+  [ -n "$free" ] || return
+  for file in "$dir"/* "$dir/${files##* }"/*; do
+    [ -f "$file" ] || continue
+    size=$(du -k "$file" | sed 's/[^0-9].*//')
+    case ${file##*/} in
+      temp-*) free=$((free + ${size:-0})) ;;
+      *) [ "${size:-0}" -le "$largest" ] || largest=$size ;;
+    esac
+  done
+  [ "$free" -lt $((largest + largest / 4)) ]
+}
+
+# A server that cannot save refuses writes. The files of a rollout go first.
+make_room_to_save() {
+  for saved in "$state/saved.1" "$state/saved.3" "$state/saved.2" "$state/saved"; do
+    [ -d "$saved" ] || continue
+    lacks_room_to_save || return 0
+    rm -rf "$saved"
+    log "the volume is too full to keep the files in $saved"
+  done
 }
 
 remove_expired_files() {
@@ -222,33 +248,77 @@ limit_readiness_delay() {
   if [ $((now - progress_at)) -lt "$1" ]; then delay_readiness; else allow_readiness; fi
 }
 
-finish() {
-  if [ -n "$has_resynced" ]; then
-    save_replaced_files
-    rm -rf "$state/previous" "$state/position"
-  fi
-  until allow_readiness; do sleep 1; done
-  [ -z "$announcer" ] || { kill "$announcer" && wait "$announcer"; }
-  log "$*"
-  rm -f "$state/stop" "$state/source"
-  is_finished=1
+end_old_data() {
+  save_replaced_files
+  rm -rf "$state/previous" "$state/position"
+  aof_replid='' recorded_role=''
 }
 
-# A server that has loaded an AOF knows neither its offset nor its age. So the
-# name of a connection tells the other hooks when its files were last written.
-announce_last_write() {
-  [ -z "$announcer" ] && [ "$aof" = 1 ] || return 0
-  # shellcheck disable=SC2086
-  "$cli" -h "$host" -p "$port" $cli_flags $cli_options -r -1 -i 1 \
-    client setname "redisctl-last-write:$last_write" &
-  announcer=$!
+# A server that redisctl has detached still needs the announcement, to be compared.
+stop_announcing() {
+  [ -z "$announcer" ] || { kill "$announcer" && wait "$announcer"; }
+  announcer=''
+}
+
+finish() {
+  [ -z "$has_resynced" ] || end_old_data
+  until allow_readiness; do sleep 1; done
+  log "$*"
+  rm -f "$state/stop" "$state/source"
+  finished_at=$now
+}
+
+write_state() { echo "$2" >"$state/$1.new" && mv "$state/$1.new" "$state/$1"; }
+
+# The file `position` has what version 4 wrote and reads, so that a rollback works.
+read_recorded_position() {
+  read -r aof_replid aof_start <"$state/position"
+  case ${aof_start#-} in '' | *[!0-9]*) aof_replid='' ;; esac
+  read -r history_id recorded_previous recorded_branch unlogged recorded_role histories <"$state/history"
+  [ -z "$aof_replid" ] || [ "$history_id" != "$aof_replid" ] || [ -z "$histories" ] || return 0
+  recorded_previous=- recorded_branch=0 unlogged=0 recorded_role=${aof_replid:+master}
 }
 
 # An AOF has no replication offset, but it grows by no more than the offset does.
 # So their difference at any earlier time gives the offset that it reaches at least.
-record_aof_position() { write_aof_position "$replid" $((offset - aof_size)); }
-write_aof_position() { echo "$1 $2" >"$state/position.new" && mv "$state/position.new" "$state/position"; }
+record_position() {
+  # After a full resync, the files have the old data until their rewrite ends.
+  [ -z "$is_rewriting" ] || [ "$role:$recorded_role" = master:master ] || return 0
+  if ! are_data_files_linked; then
+    link_data_files
+    same_files_since=$now
+  fi
+  [ -n "$has_backlog" ] || return 0 # the offset does not count its writes yet
+  # Replicas also get messages that no AOF has, such as those of PUBLISH.
+  unlogged=0
+  if [ "$replid" = "$aof_replid" ] && [ "${recorded_at:-0}" -gt "${same_files_since:-0}" ]; then
+    unlogged=$((offset - aof_size - aof_start))
+    [ "$(writes_in "$unlogged")" = certain ] || unlogged=0
+  fi
+  case $histories in "$replid"*) ;; *) histories=$replid${histories:++}$histories ;; esac
+  [ "${#histories}" -le 410 ] || histories=${histories%+*} # the last ten
+  aof_replid=$replid aof_start=$((offset - aof_size)) recorded_role=$role recorded_at=$now
+  history="$replid $previous_history $unlogged $role $histories"
+  [ "$history" = "$written_history" ] || write_state history "$history"
+  written_history=$history
+  write_state position "$aof_replid $aof_start"
+}
 
+find_loaded_position() {
+  [ -n "$aof_replid" ] && [ "$keys" -gt 0 ] || return
+  reached=$((aof_start + aof_size)) evidence=files
+  # The upper bound allows for the pings since the last record.
+  limit=$((reached + 2 * unlogged + 177))
+  case $recorded_role:$stop:$last_write in
+    master:clean:[0-9]* | master:crash:[0-9]*) reached=$((reached + 2 * unlogged)) evidence=complete-files ;;
+  esac
+  [ "$reached" -ge 0 ] || return
+  loaded_position="$aof_replid $reached $limit $recorded_previous $recorded_branch $evidence"
+  loaded_histories=${histories:-$aof_replid}
+}
+
+# A server that has loaded an AOF does not know its position. So the name of a
+# connection tells it to the other hooks and to redisctl.
 describe_loaded_data() {
   [ -z "$is_described" ] && [ "$loading:$role:$idle" = 0:slave:-1 ] || return 0
   is_described=1
@@ -257,89 +327,62 @@ describe_loaded_data() {
     return
   fi
   log "loaded $lasting_keys keys without an expiry, from an AOF of $aof_size bytes"
-  read -r aof_replid aof_offset <"$state/position" && aof_offset=$((aof_offset + aof_size))
+  announcement=none
+  ! find_loaded_position || announcement=$(echo "$loaded_position $loaded_histories" | tr ' ' ,)
+  # shellcheck disable=SC2086
+  "$cli" -h "$host" -p "$port" $cli_flags $cli_options -r -1 -i 1 \
+    client setname "redisctl-position:$announcement" &
+  announcer=$!
 }
 
-# A replica that is megabytes behind still has its link. An idle master sends it
-# only pings, of 14 bytes each.
-is_within_aof() {
-  [ -z "$has_offset" ] && [ "$replid" = "$aof_replid" ] || return
-  ahead=$((offset - aof_offset))
-  [ "$ahead" -le 0 ] || { [ "$ahead" -le 140 ] && [ $((ahead % 14)) = 0 ] && [ "$keys" = "$own_keys" ]; }
+read_announced_position() {
+  peer_histories=''
+  [ "$aof:$idle" = 1:-1 ] && [ "$keys" -gt 0 ] || return 0
+  # shellcheck disable=SC2046
+  set -- $(call "$peer" "$port" 'client list' | sed -n 's/.* name=redisctl-position:\([-+,0-9a-z]*\) .*/\1/p' | tr , ' ')
+  [ $# != 0 ] || unannounced=$peer
+  [ $# != 7 ] || position="$1 $2 $3 $4 $5 $6 $lasting_keys" peer_histories=$7
 }
 
-# read_link_end PEER sets when its data was last current, or 0 if that is unknown.
-read_link_end() {
-  link_end=$(($(date +%s) - idle))
-  [ "$idle" -lt 0 ] || return 0
-  link_end=$(call "$1" "$port" 'client list' | sed -n '/ name=redisctl-last-write:/{s/.*last-write:\([0-9]*\).*/\1/p;q;}')
-  link_end=${link_end:-0}
-}
-
-# is_ahead_of TIME KEYS compares that peer with a dataset of another history.
-# Within the tolerance for clocks, the number of keys decides.
-is_ahead_of() {
-  [ $((link_end + 5)) -ge "$1" ] || return
-  [ "$link_end" -gt $(($1 + 5)) ] || [ "$keys" -gt "$2" ]
-}
-
-is_best_peer() {
-  [ -n "$newer" ] || return 0
-  # Two peers that have only loaded an RDB have no times to compare.
-  if [ "$replid" = "$newer_replid" ] || [ "$aof:$link_end:$newer_link_end" = 0:0:0 ]; then
-    [ "$offset" -gt "$newer_offset" ]
-  elif [ "$peer" = "$former_master" ]; then
-    [ $((link_end + 5)) -ge "$newer_link_end" ]
+# A history that began with a restart from an AOF has no offset in common with
+# the one before it.
+has_later_history() {
+  case $best_histories in *"${position%% *}"*) return 1 ;; esac
+  case $peer_histories in *"${best_position%% *}"*) return 0 ;; esac
+  # An RDB names only its last history, but the offset grows across failovers.
+  if [ "$peer" = "$former_master" ]; then
+    [ "$aof" = 1 ] || [ "$offset" -gt "$best_offset" ]
+  elif [ "$idle" -lt 0 ]; then
+    [ "$aof" = 0 ] && [ "$best_stop" != clean ] && [ "$best_offset" -gt 1 ] && [ "$offset" -gt "$best_offset" ]
   else
-    is_ahead_of "$newer_link_end" "$newer_keys"
+    has_outlived_best
   fi
 }
 
-# Whether the peer that was read last has writes that this server lacks.
+# Whether the peer still had a link when the best data so far had stopped changing.
+has_outlived_best() {
+  case $aof:$best_stop in
+    1:unknown) return 1 ;; # no hook has run before, as in the first rollout
+    1:as-replica | 1:power-loss) tolerance=-5 ;;
+    1:clean | 1:crash) tolerance=2 ;;
+    *) tolerance=0 ;;
+  esac
+  [ $((now - idle)) -gt $((best_changed_at + tolerance)) ]
+}
+
+# Whether the peer that was read last has newer data than the best so far.
 has_newer_data() {
   [ "$run_id" != "$source_run_id" ] || return 0
-  # A promotion keeps the offset, so the former master's also counts in a later history.
-  if [ -n "$has_offset" ] && { [ "$replid" = "$own_replid" ] || [ "$peer" = "$former_master" ]; }; then
-    [ "$offset" -gt "$own_offset" ]
-    return
+  incumbent=$best_position
+  # This pod may have been promoted since its last record, which a peer then shows.
+  case $recorded_role:$best_stop:${previous_history% *} in
+    slave:clean:"${incumbent%% *}" | slave:crash:"${incumbent%% *}") incumbent="$replid ${incumbent#* }" ;;
+  esac
+  if have_common_history "$position" "$incumbent"; then
+    is_further "$position" "$incumbent"
+  else
+    [ "$keys" -gt 0 ] && { [ "$best_keys" = 0 ] || has_later_history; }
   fi
-  [ "$keys" -gt 0 ] || return 1
-  [ "$own_keys" -gt 0 ] || return 0
-  ! is_within_aof || return 1
-  if [ "$idle" -lt 0 ]; then # it has restarted too, so only its files count
-    # An RDB names only its last history, but the offset grows across failovers.
-    if [ "$aof" = 0 ] && [ "$own_offset" -gt 1 ]; then
-      [ "$stop" != clean ] && [ "$offset" -gt "$own_offset" ]
-      return
-    fi
-    [ "$link_end" -gt 0 ] && [ "$last_write" -ge 0 ] || return 1
-    case $stop:$peer in
-      # This pod may have been promoted since it last recorded its master.
-      crash:"$former_master") is_ahead_of "$last_write" "$own_keys" ;;
-      *:"$former_master") [ $((link_end + 5)) -ge "$last_write" ] ;;
-      power-loss:* | as-replica:*) is_ahead_of "$last_write" "$own_keys" ;;
-      *) false ;;
-    esac
-    return
-  fi
-  if [ -n "$has_offset" ]; then
-    [ "$last_write" -ge 0 ] && [ "$link_end" -gt "$last_write" ]
-    return
-  fi
-  # The master went on without this replica. The times are whole seconds.
-  if [ "$stop" = as-replica ]; then
-    [ $((link_end + 1)) -ge "$last_write" ]
-    return
-  fi
-  # An AOF has no offset, but a master's is complete after a shutdown.
-  [ "$stop" = crash ] || [ "$stop" = power-loss ] || return 1
-  [ $((link_end + 5)) -ge "$last_write" ] || return 1
-  # A crash closes the links at once. One that ended later had been cut before.
-  [ "$stop" != crash ] || [ "$link_end" -le $((started_at + 2)) ] || return 1
-  [ "$keys" -le "$own_keys" ] || return 0
-  # The AOF lacks a second at most, but a replica's lag has no limit.
-  [ "$lasting_keys" -ge "$own_lasting_keys" ] && [ "$last_write" -ge 0 ] || return 1
-  [ "$stop" = power-loss ] || [ "$link_end" -gt $((last_write + 2)) ]
 }
 
 # A deposed master may have returned, or a repair may have left a fenced one.
@@ -362,15 +405,17 @@ add_peer() {
     [ "$master_host:$master_port" != 127.0.0.1:1 ] || detached="$detached $1"
     [ "$master_host" != "$service" ] || followers="$followers $1"
     [ "$idle" -lt 0 ] || has_witness=1
-    read_link_end "$1"
-    has_newer_data && is_best_peer || return 0
-    newer=$1 newer_run_id=$run_id newer_replid=$replid newer_offset=$offset newer_link_end=$link_end newer_keys=$keys
+    read_announced_position
+    has_newer_data || return 0
+    newer=$1 newer_run_id=$run_id best_position=$position best_histories=$peer_histories
+    best_keys=$keys best_offset=$offset best_stop=peer best_changed_at=$((idle < 0 ? 0 : now - idle))
   fi
 }
 
 read_peers() {
   master='' connected='' detached='' newer='' followers='' loader='' absent='' silent='' has_reply='' has_witness=''
-  absent_master=$former_master
+  absent_master=$former_master unannounced='' best_position=$own_position best_histories=$loaded_histories
+  best_keys=$own_keys best_offset=$own_offset best_stop=$stop best_changed_at=$last_write
   for statefulset in $statefulsets; do
     ordinal=-1
     while ordinal=$((ordinal + 1)); do
@@ -456,7 +501,7 @@ may_lack_writes() {
   [ -z "$has_witness" ] && { [ "$stop" != clean ] || [ "$own_keys" = 0 ]; }
 }
 
-has_complete_aof() { [ -z "$has_offset" ] && [ "$stop" = clean ] && [ "$own_keys" -gt 0 ]; }
+has_complete_aof() { [ "$own_aof" = 1 ] && [ -z "$has_resynced" ] && [ "$stop" = clean ] && [ "$own_keys" -gt 0 ]; }
 has_lost_data() { [ "$stop" != clean ] && [ "$own_keys" = 0 ]; }
 
 # Why a peer that cannot be compared may have newer data; empty if none may.
@@ -496,6 +541,9 @@ become_master() {
   elif [ -n "$loader" ] && ! has_complete_aof; then
     log "waiting: $loader is loading data that may be newer"
     since=''
+  elif [ -n "$unannounced" ] && ! has_complete_aof && [ "$unannounced_polls" -lt 3 ]; then
+    unannounced_polls=$((unannounced_polls + 1))
+    log "waiting: $unannounced has not announced the position of its data"
   elif [ -n "$absent$silent" ] && [ -z "$has_reply" ] && has_lost_data && [ -n "$overdue" ]; then
     log "waiting: this pod is empty, and cannot see$absent$silent; run: redisctl heal"
   elif [ -n "$absent_master" ] && [ -z "$has_witness" ]; then
@@ -546,7 +594,6 @@ poll() {
   fi
   pid=$process_id
   [ -n "$stop" ] || find_how_server_stopped
-  announce_last_write
   describe_loaded_data
   if [ "$loading" != 0 ] || [ "$syncing" = 1 ]; then
     [ -z "$since" ] || since=$((since + now - previous_poll)) # progress does not count against the timeout
@@ -561,9 +608,10 @@ poll() {
     *) [ "$role:$replid2" = "master:$no_replid" ] || has_resynced=1 ;;
   esac
   own_run_id=$run_id own_link=$link own_keys=$keys own_replid=$replid own_offset=$offset own_master_port=$master_port
-  own_lasting_keys=$lasting_keys
-  [ "$aof" = 1 ] || has_offset=1
-  [ "$link" != up ] || has_resynced=1 has_offset=1 stop=clean last_write=$now
+  [ "$link" != up ] || has_resynced=1 stop=clean last_write=$now
+  own_aof=$aof own_position=$position
+  [ -z "$has_resynced" ] || loaded_position='' loaded_histories='' recorded_role=''
+  [ -z "$loaded_position" ] || own_position="$loaded_position $lasting_keys"
   if lacks_flags; then
     make_up_for_flags
   elif [ "$role" = master ]; then
@@ -607,8 +655,7 @@ watch_master() {
   [ ! -e "$state/master" ] || rm "$state/master"
   [ "$last_message" != "this pod is a replica" ] || log "this pod is the master"
   if [ "$aof" = 1 ]; then
-    are_data_files_linked || link_data_files
-    [ -z "$has_replica" ] || record_aof_position
+    record_position
   elif [ -n "$has_replica" ] && [ -d "$state/previous" ]; then
     rm -rf "$state/previous"
   fi
@@ -618,19 +665,27 @@ watch_master() {
 # redisctl can make the server a replica at any time. A full resync then leaves it
 # without a previous replication ID.
 watch_replica() {
-  if [ -d "$state/previous" ]; then
-    [ "$replid2" != "$no_replid" ] || save_replaced_files
+  if [ -d "$state/previous" ] && [ "$replid2" = "$no_replid" ] && [ "$replid" != "$aof_replid" ]; then
+    end_old_data
+  fi
+  first_stop=as-replica
+  if [ "$aof" = 1 ]; then
+    record_position
+  elif [ -d "$state/previous" ]; then
     rm -rf "$state/previous"
   fi
-  [ ! -e "$state/position" ] || rm "$state/position"
   [ "$last_message" = "this pod is a replica" ] || log "this pod is a replica"
 }
 
 watch() {
-  now=$(date +%s)
+  now=$(date +%s) interval=5
   remove_expired_files
+  make_room_to_save
   read_password
   read_info "$host" "$port" && [ "$loading" = 0 ] || return
+  if [ "$role" = master ] || [ "$link" = up ]; then stop_announcing; fi
+  # A restart begins a new history, and the next crash must find it recorded.
+  [ "$aof" != 1 ] || [ "$replid" = "$aof_replid" ] || [ $((now - finished_at)) -gt 60 ] || interval=1
   if [ "$role" = master ]; then
     watch_master
   else
@@ -642,13 +697,14 @@ watch() {
 main() {
   read_settings "$@"
   state=$dir/redisctl pid_file=$dir/redisctl.pid following=$service own_name=$(uname -n)
-  started_at=$(date +%s) no_replid=$(printf %040d 0)
+  unannounced_polls=0 no_replid=$(printf %040d 0)
   mkdir -p "$state"
   true >"$state/start-hook.log" || log "cannot write to $state, so crashes are not recognized"
+  read_recorded_position
   [ -s "$state/stop" ] || link_data_files # otherwise an earlier start did not finish
   source_run_id=$(cat "$state/source") former_master=$(cat "$state/master")
-  while poll; [ -z "$is_finished" ]; do sleep 1; done
-  while watch; true; do sleep 5; done
+  while poll; [ -z "$finished_at" ]; do sleep 1; done
+  while watch; true; do sleep "$interval"; done
 }
 
 # A failed hook stops the rollout, and `kubectl describe pod` shows its message.

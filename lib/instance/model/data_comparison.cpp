@@ -1,5 +1,6 @@
 #include "model/data_comparison.h"
 
+#include "model/data_position.h"
 #include "model/surviving_data.h"
 #include "redis/history.h"
 #include "redis/keyspace.h"
@@ -14,20 +15,9 @@ namespace redisctl::model {
 
 namespace {
 
-// The PING that a master sends every ten seconds. Every write is longer.
-constexpr int64_t replication_ping_bytes = 14;
-
 // nullopt if the replica has had no link since it started.
 std::optional<int64_t> seconds_since_contact(const redis::NodeView& replica) {
     return replica.link_up == true ? replica.last_io_seconds : replica.link_down_seconds;
-}
-
-bool history_includes(const redis::NodeView& one, const redis::NodeView& other) {
-    // The offsets are not read at the same moment, so a replica can appear to be ahead of its own master.
-    const bool are_master_and_replica = one.role != other.role && one.replid == other.replid;
-    if (are_master_and_replica) return one.role == redis::Role::master;
-    const std::optional<int64_t> missing = redis::compare(other, one).only_first;
-    return missing && (*missing == 0 || *missing == replication_ping_bytes);
 }
 
 // From Redis 7.0 on, a master that starts from an RDB has a previous replication ID too.
@@ -91,7 +81,7 @@ bool holds_far_larger_other_dataset(const redis::NodeView& replica, const redis:
 
 bool has_writes_after_rdb_of(const redis::NodeView& replica, const redis::NodeView& master) {
     if (master.replid2 != replica.replid || !has_never_replicated(master)) return false;
-    return redis::compare(replica, master).only_first.value_or(0) % replication_ping_bytes != 0;
+    return redis::compare(master, replica).missing_bytes > 0;
 }
 
 DataComparison::DataComparison(const InstanceState& state, const RankingEvidence& evidence)
@@ -104,10 +94,11 @@ Preference DataComparison::prefer(const NodeState& one, const NodeState& other) 
     };
     using enum Confidence;
     // The first rule that favours either node decides.
-    static constexpr std::array<Rule, 9> rules{{
+    static constexpr std::array<Rule, 10> rules{{
         {&DataComparison::has_all_writes_of, {proven, "it has all the writes of the other nodes"}},
         {&DataComparison::has_data_lost_by, {likely, "it has data that the master lost in a restart"}},
         {&DataComparison::is_working_master_beside, {presumed, "it is the only master"}},
+        {&DataComparison::is_further, {presumed, "it has the highest replication offset"}},
         {&DataComparison::is_ahead_of_reloaded, {presumed, "it kept running while the others restarted"}},
         {&DataComparison::is_on_later_branch, {presumed, "it has the history of the latest master"}},
         {&DataComparison::has_far_more_keys, {likely, "it has more than twice as many keys"}},
@@ -128,14 +119,26 @@ bool DataComparison::has_all_writes_of(const NodeState& one, const NodeState& ot
     const bool are_masters = one.is_master() && other.is_master();
     // Its history would say that a flushed master lacks nothing.
     if (are_masters && redis::is_emptied_copy(own, theirs)) return false;
-    if (redis::is_known_empty(theirs) && theirs.loading != true) {
-        // An empty node can have only deletions that the other lacks.
-        const bool is_newer = history_includes(theirs, own) && !history_includes(own, theirs);
-        return are_masters || !is_newer;
-    }
+    const redis::Position own_position = position(one), their_position = position(other);
+    // An empty node can have only deletions that the other lacks.
+    if (their_position.is_empty)
+        return are_masters || redis::compare(own_position, their_position).relation != redis::Relation::is_contained;
     const auto read = evidence_.has_extra_writes.find({other.name, one.name});
     if (read != evidence_.has_extra_writes.end()) return !read->second;
-    return history_includes(own, theirs);
+    return redis::contains(own_position, their_position);
+}
+
+redis::Position DataComparison::position(const NodeState& node) const {
+    const auto known = evidence_.positions.find(node.name);
+    return known != evidence_.positions.end() ? known->second : position_of(node);
+}
+
+// Where an offset is only a bound.
+bool DataComparison::is_further(const NodeState& one, const NodeState& other) const {
+    const redis::Position own = position(one), theirs = position(other);
+    if (!own.is_of_files() && !theirs.is_of_files()) return false;
+    // Nodes that differ by pings at most are equally good.
+    return redis::is_further(own, theirs) || (own.replid == theirs.replid && !redis::is_further(theirs, own));
 }
 
 bool DataComparison::is_chosen_master(const NodeState& node) const {

@@ -33,6 +33,7 @@ class DataComparison {
   private:
     bool has_data_lost_by(const NodeState& one, const NodeState& other) const;
     bool is_working_master_beside(const NodeState& one, const NodeState& other) const;
+    bool is_further(const NodeState& one, const NodeState& other) const;
     bool is_ahead_of_reloaded(const NodeState& one, const NodeState& other) const;
     bool is_on_later_branch(const NodeState& one, const NodeState& other) const;
     bool has_far_more_keys(const NodeState& one, const NodeState& other) const;
@@ -40,6 +41,7 @@ class DataComparison {
     bool was_last_master(const NodeState& one, const NodeState& other) const;
     bool is_as_good_a_replica(const NodeState& one, const NodeState& other) const;
 
+    redis::Position position(const NodeState& node) const;
     bool is_routed_to(const NodeState& node) const;
     bool may_be_former_master(const NodeState& node) const;
 

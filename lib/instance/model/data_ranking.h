@@ -5,6 +5,7 @@
 
 #include "base/time.h"
 #include "model/instance_state.h"
+#include "redis/history.h"
 
 #include <cstdint>
 #include <map>
@@ -28,6 +29,7 @@ struct RankingEvidence {
     std::map<std::pair<std::string, std::string>, bool> has_extra_writes = {};
     // A replica that was linked this recently has every replicated write, whatever a restarted node has loaded.
     std::optional<Millis> longest_link_age = {};
+    std::map<std::string, redis::Position> positions = {};  // by node, where more is known than the state shows
 };
 
 struct DataRanking {

@@ -51,10 +51,20 @@ struct PolledOffset {
     bool operator==(const PolledOffset&) const = default;
 };
 
+// A node's AOF at the last poll in which the node knew its offset.
+struct RecordedAof {
+    std::string run_id, pod_uid, replid;
+    int64_t offset = 0, size = 0, keys_without_expiry = 0;
+    int64_t unlogged_bytes = 0;  // replicated since the poll before, but not written to the AOF, such as PUBLISH
+    bool is_being_rewritten = false;
+
+    bool operator==(const RecordedAof&) const = default;
+};
+
 // What the successor of a master had when it took over. The old master is compared with this when it returns.
 struct Succession {
     std::optional<int64_t> keys_without_expiry = {};
-    std::optional<int64_t> aof_size = {};  // the largest that the old master's AOF can be without further writes
+    std::optional<int64_t> aof_size = {};  // of the old master's AOF, if it ends at the successor's offset
     bool is_loss = false;                  // the successor is already known to lack writes
 
     bool operator==(const Succession&) const = default;
@@ -80,12 +90,13 @@ struct RecordedNode {
     // It may have had writes that the next master lacks. Set until the guard knows whether its start hook saved them.
     std::optional<WallTime> replaced_at;
     std::optional<Succession> succession;
+    std::optional<RecordedAof> aof;
     std::optional<WallTime> refused_writes_at;  // when it last did so as the master, because it could not save
     bool was_master = false;                    // and has not been a linked replica since
     bool has_gap = false;         // it was not linked, or was far behind, when the master last accepted writes
     bool is_lowered = false;      // a failover or the guard has set a lower value than required_replicas
     bool was_cut_off = false;     // from the next master, so even after a clean shutdown it can be ahead
-    bool has_older_copy = false;  // its data was compared with the master's, and showed no sign of other writes
+    bool has_older_copy = false;  // the master is proven to have all its writes
 
     bool operator==(const RecordedNode&) const = default;
 };

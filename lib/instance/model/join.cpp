@@ -55,6 +55,7 @@ InstanceState with_views(const fleet::Instance& instance, const Answers& answers
     InstanceState state(instance);
     for (size_t i = 0; i < state.nodes.size(); i++) state.nodes[i].view = answers.nodes[i];
     for (size_t i = 0; i < state.sentinels.size(); i++) state.sentinels[i].view = answers.sentinels[i];
+    for (const auto& [index, clients] : answers.clients) state.nodes.at(index).clients = clients;
     return state;
 }
 

@@ -6,6 +6,7 @@
 #include "model/instance_state.h"
 #include "model/services.h"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,7 +16,8 @@ namespace redisctl::model {
 struct Answers {
     std::vector<Result<redis::NodeView>> nodes;
     std::vector<Result<redis::SentinelView>> sentinels;
-    std::vector<ProxyAnswer> proxies = {};  // empty if they were not asked
+    std::vector<ProxyAnswer> proxies = {};                               // empty if they were not asked
+    std::map<size_t, std::vector<redis::ConnectedClient>> clients = {};  // of the few nodes that were asked, by index
 };
 
 // A state with these views, and nothing derived yet.

@@ -84,8 +84,8 @@ std::string describe(const LostWrites& event) {
     const std::string what = from == to ? from + " restarted" : fmt::format("{} replaced {}", to, from);
     switch (event.verdict) {
         case LostWrites::Verdict::unconfirmed:
-            return fmt::format("{} with every write that the guard saw until {}; whether {} accepted more is unknown",
-                               what, rfc3339(event.at), from);
+            return fmt::format("{} at {}; it is unknown whether the last writes that {} had accepted were kept", what,
+                               rfc3339(event.at), from);
         case LostWrites::Verdict::kept:
             return fmt::format("{} with every write that the guard knows of", what);
         case LostWrites::Verdict::reverted:

@@ -14,7 +14,7 @@ inline constexpr const char* lost_writes_annotation = "redisctl.io/lost-writes";
 struct LostWrites {
     // In the order in which later evidence overrules earlier.
     enum class Verdict : uint8_t {
-        unconfirmed,  // the old master was cut off, and may have accepted writes that no guard saw
+        unconfirmed,  // nothing proves that the new master has the old one's last writes
         kept,         // the new master has every write that is known
         lost,
         reverted,  // a restart has undone a failover, and `from` has copied the data of `to`

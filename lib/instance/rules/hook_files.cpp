@@ -79,6 +79,13 @@ HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_o
         if (message.empty()) continue;
         if (outcome.stop.empty()) outcome.stop = text_between(message, "previous stop: ", "\n");
         if (outcome.directory.empty()) outcome.directory = text_between(message, "replaced stay in ", " for three");
+        if (message.starts_with("the volume is too full to keep")) {
+            const std::string_view deleted = text_between(message, "to keep the files in ", "\n");
+            // Up to version 4, the hook did not save them in the first place.
+            if (outcome.directory.empty() && deleted.empty()) outcome.directory = "redisctl/previous";
+            outcome.is_deleted |= deleted.empty() || deleted == outcome.directory;
+            continue;
+        }
         if (message.starts_with("loaded ") && !outcome.keys_without_expiry) {
             outcome.keys_without_expiry = parse_int(text_between(message, "loaded ", " "));
             outcome.aof_size = parse_int(text_between(message, "an AOF of ", " "));
@@ -91,8 +98,10 @@ HookOutcome judge_hook_log(const std::vector<std::string>& lines, bool was_cut_o
     // From Redis 7.0 on, a master that shuts down waits until the replicas have its last writes.
     const bool has_waited = outcome.stop == "clean" && model::at_least(master.version, "7.0") == true;
     const bool has_unknown_tail = was_cut_off || (!has_waited && outcome.stop != "as-replica");
+    if (outcome.keys_without_expiry == 0 && outcome.stop == "unknown") outcome.directory.clear();  // a new volume
     outcome.bytes_ahead = bytes_ahead_of(master, request);
-    if (outcome.bytes_ahead ? *outcome.bytes_ahead <= 0 : !has_unknown_tail) outcome.directory.clear();
+    if (outcome.bytes_ahead ? redis::writes_in(*outcome.bytes_ahead) == redis::Writes::none : !has_unknown_tail)
+        outcome.directory.clear();
     // The hook has compared the offset of its RDB, which its two promotions have pushed out of the master's INFO.
     const bool has_loaded_rdb = request.find(':') != std::string_view::npos;
     if (outcome.has_copied_peer && has_loaded_rdb) outcome.directory.clear();
@@ -155,8 +164,8 @@ std::vector<HookSuspect> hook_suspects(const InstanceState& state) {
     return suspects;
 }
 
-std::string files_of_suspect(const InstanceState& state, const HookSuspect& suspect,
-                             const std::vector<std::string>& log) {
+SuspectFiles files_of_suspect(const InstanceState& state, const HookSuspect& suspect,
+                              const std::vector<std::string>& log) {
     const std::optional<model::PodHook> hook = model::first_start_hook(state);
     if (!hook) return {};
     // A person can promote a replica that had left before the master's last writes.
@@ -164,7 +173,7 @@ std::string files_of_suspect(const InstanceState& state, const HookSuspect& susp
     const bool is_log_of_that_start = !outcome.stop.empty() && outcome.stop != "as-replica";
     if (suspect.is_annotated && !is_log_of_that_start) outcome.directory = saved_files_directory(*hook);
     if (outcome.directory.empty() || (!suspect.is_annotated && !outcome.has_copied_peer)) return {};
-    return restorable_path(*suspect.node, *hook, outcome.directory);
+    return {restorable_path(*suspect.node, *hook, outcome.directory), outcome.is_deleted};
 }
 
 }  // namespace redisctl::rules

@@ -15,6 +15,7 @@ namespace redisctl::rules {
 struct HookOutcome {
     bool is_running = false;
     std::string directory = {};  // empty if no file was saved that can have writes which the master lacks
+    bool is_deleted = false;     // the hook has deleted those files, because the server needed the space
     std::string stop = {};       // how the previous process ended, such as "clean"; empty if the log does not say
     // The server has loaded an RDB from before the master's previous history, or from an unrelated one.
     bool may_predate_previous_master = false;
@@ -53,8 +54,13 @@ struct HookSuspect {
 
 std::vector<HookSuspect> hook_suspects(const InstanceState& state);
 
-// As POD:PATH; empty if there are none. `log`: the beginning of the container's log; empty if it cannot be read.
-std::string files_of_suspect(const InstanceState& state, const HookSuspect& suspect,
-                             const std::vector<std::string>& log);
+struct SuspectFiles {
+    std::string place = {};  // as POD:PATH; empty if there are none
+    bool is_deleted = false;
+};
+
+// `log`: the beginning of the container's log; empty if it cannot be read.
+SuspectFiles files_of_suspect(const InstanceState& state, const HookSuspect& suspect,
+                              const std::vector<std::string>& log);
 
 }  // namespace redisctl::rules

@@ -2,7 +2,6 @@
 
 #include "base/sealed_name.h"
 #include "base/text.h"
-#include "rules/hook_files.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -134,22 +133,31 @@ void withdraw_files_of(InstanceState& state, const std::set<std::string>& delete
     add_findings(state, out);
 }
 
-void report_hook_files(InstanceState& state, const std::string& node, const std::string& place) {
+void report_hook_files(InstanceState& state, const std::string& node, const SuspectFiles& files) {
+    const std::string& place = files.place;
     std::vector<std::string> services;
     for (const kube::Service& service : state.services) {
         const kube::Labels& annotations = service.meta.annotations;
         const auto noted = annotations.find(saved_writes_annotation);
-        if (noted != annotations.end() && noted->second.find(place) != std::string::npos) return;
+        if (noted != annotations.end() && noted->second.contains(place) && !files.is_deleted) return;
         if (annotations.contains(replaced_masters_annotation)) services.push_back(service.meta.name);
     }
     Findings out(state);
-    std::string hint = saved_file_hint(out, place) + "the hook deletes the files after three days";
-    if (!services.empty()) {
-        const std::string removal = std::string(replaced_masters_annotation) + "-";
-        hint += "\nwhen you have reviewed them: " + out.kubectl("annotate service", services, removal);
+    const std::string dismissal =
+        out.kubectl("annotate service", services, std::string(replaced_masters_annotation) + "-");
+    if (files.is_deleted) {
+        std::string hint = "enlarge the volume, so that it can keep such files";
+        if (!services.empty()) hint += "\nto accept the loss: " + dismissal;
+        out.add(
+            Severity::warning, "WRITES_LOST", node,
+            fmt::format("any writes that only {} had were lost: its volume was too full to keep its old files", node),
+            hint);
+    } else {
+        std::string hint = saved_file_hint(out, place) + "the hook deletes the files after three days";
+        if (!services.empty()) hint += "\nwhen you have reviewed them: " + dismissal;
+        out.add(Severity::info, "WRITES_SAVED", node,
+                fmt::format("data that the master may lack was saved by the start hook in {}", printable(place)), hint);
     }
-    out.add(Severity::info, "WRITES_SAVED", node,
-            fmt::format("data that the master may lack was saved by the start hook in {}", printable(place)), hint);
     add_findings(state, out);
 }
 

@@ -4,6 +4,7 @@
 
 #include "model/instance_state.h"
 #include "rules/findings.h"
+#include "rules/hook_files.h"
 
 #include <set>
 #include <string>
@@ -28,7 +29,7 @@ std::set<std::string> guard_pods_with_saved_files(const InstanceState& state);
 // Replaces that finding, once it is known which of those pods are gone.
 void withdraw_files_of(InstanceState& state, const std::set<std::string>& deleted_pods);
 
-// The same for a start hook's files, unless a guard has noted them. `place` is POD:PATH.
-void report_hook_files(InstanceState& state, const std::string& node, const std::string& place);
+// The same for a start hook's files, unless a guard has noted them. WRITES_LOST if the hook has deleted them.
+void report_hook_files(InstanceState& state, const std::string& node, const SuspectFiles& files);
 
 }  // namespace redisctl::rules

@@ -80,7 +80,8 @@ Result<BacklogWrites> read_backlog_writes(InstanceClient& client, const std::str
     const redis::NodeView& view = *views.at(node);
     redis::Divergence divergence = redis::compare(view, *views.at(versus));
     if (!divergence.only_first && known && view.master_offset)
-        divergence = {view.replid, *known, {}, std::max<int64_t>(0, *view.master_offset - *known), {}};
+        divergence = {
+            .replid = view.replid, .shared = *known, .only_first = std::max<int64_t>(0, *view.master_offset - *known)};
     BacklogWrites result;
     DivergentWrites& divergent = result.divergent = {node, versus, divergence.only_first};
     divergent.replid = view.replid;

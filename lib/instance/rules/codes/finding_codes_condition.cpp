@@ -47,8 +47,7 @@ std::vector<FindingCode> condition_finding_codes() {
          {"kubectl annotate service SERVICE redisctl.io/lost-writes-"}},
         {"LAST_WRITES_UNKNOWN",
          info,
-         "the master has every write that a guard saw, but its predecessor was cut off or lost power, and its data "
-         "could not be compared since. Reported for three days",
+         "a master has failed, and nothing proves that its last writes were kept. Reported for three days",
          "nothing, unless the application misses writes of that moment",
          {"kubectl annotate service SERVICE redisctl.io/lost-writes-"}},
         {"WRITES_SAVED",
