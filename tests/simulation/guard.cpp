@@ -1,6 +1,7 @@
 #include "guard.h"
 
 #include "model/lost_writes.h"
+#include "rules/saved_writes.h"
 
 #include <fmt/core.h>
 
@@ -47,19 +48,20 @@ bool SimulatedGuard::has_alarm() const {
 }
 
 SimulatedGuard::LossReports SimulatedGuard::take_loss_reports() {
-    LossReports reports{.has_verdict = std::exchange(console_.has_verdict, false)};
+    LossReports reports;
     for (auto& [name, service] : client_.model.services) {
-        const auto events = model::parse_lost_writes(service.annotations[model::lost_writes_annotation]);
-        reports.has_warning |=
-            std::ranges::count(events, model::LostWrites::Verdict::lost, &model::LostWrites::verdict) > 0;
+        for (const model::LostWrites& event :
+             model::parse_lost_writes(service.annotations[model::lost_writes_annotation]))
+            (event.is_loss() ? reports.has_warning : reports.has_note) = true;
+        reports.saved_files += service.annotations[rules::saved_writes_annotation];
         service.annotations.erase(model::lost_writes_annotation);
+        service.annotations.erase(rules::saved_writes_annotation);
     }
     return reports;
 }
 
 void SimulatedGuard::Console::step(const std::string& operation, int, const changes::StepReport& report,
                                    const std::string& sentence) {
-    has_verdict = has_verdict || report.id == "compare-data";
     if (!client_.is_traced || operation != "guard") return;
     const auto seconds =
         std::chrono::duration<double>(SteadyClock::now().time_since_epoch() - std::chrono::hours(1)).count();

@@ -28,7 +28,8 @@ class SimulatedGuard {
 
     // What the guard has said about lost writes since the last call.
     struct LossReports {
-        bool has_warning = false, has_verdict = false;
+        bool has_warning = false, has_note = false;
+        std::string saved_files;
     };
     LossReports take_loss_reports();
 
@@ -37,8 +38,6 @@ class SimulatedGuard {
       public:
         explicit Console(const SimulatedClient& client) : client_(client) {}
         void step(const std::string&, int, const changes::StepReport& report, const std::string& sentence) override;
-
-        bool has_verdict = false;
 
       private:
         const SimulatedClient& client_;

@@ -198,9 +198,10 @@ Result<const InstanceState*> SimulatedIo::observe() {
     return &*latest_;
 }
 
-Result<std::vector<std::string>> SimulatedIo::read_log(const NodeState&, model::WallTime) {
-    return std::vector<std::string>{"redisctl start hook: the server's previous stop: crash",
-                                    "redisctl start hook: this pod is a replica"};
+Result<std::vector<std::string>> SimulatedIo::read_log(const NodeState& node, model::WallTime) {
+    std::vector<std::string> lines = model_.release->pods.at(node_at(node.name).value()).log;
+    lines.emplace_back("redisctl start hook: this pod is a replica");
+    return lines;
 }
 
 Result<changes::LockHolder> SimulatedIo::peek_lock() {

@@ -185,6 +185,8 @@ Model model_for(const GuardSetup& setup) {
     const Millis attach_time(setup.starts_slowly ? 30'000 : 0), load_time(setup.has_large_data ? 8'000 : 0);
     model.workers = setup.workers;
     model.persistence = setup.persistence;
+    model.key_count = setup.key_count;
+    model.initial_keys = 100;
     model.writer = setup.is_idle ? Writer::idle : Writer::on_routed_master;
     if (setup.has_large_data) model.full_resync_time = Millis(15'000);
     if (setup.saves_slowly) model.slow_save_time = Millis(60'000);
@@ -207,7 +209,7 @@ Model model_for(const GuardSetup& setup) {
     if (setup.has_failed_over) fail_over_by_hand(model);
 
     model.forbids_two_writers = true;
-    model.write(model.selected(), 100);
+    model.write(model.selected(), model.initial_keys);
     model.advance(Millis(500));
     for (size_t i = 0; i < model.nodes.size(); i++) model.save(i);
     model.write(model.selected(), 50);

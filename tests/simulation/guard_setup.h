@@ -15,6 +15,7 @@ struct GuardSetup {
     std::string name = {};
     std::vector<size_t> workers = {0, 1, 2};  // of each node
     Persistence persistence = Persistence::aof;
+    KeyCount key_count = KeyCount::growing;
     bool is_hardened = false, has_fence = false;
     bool has_failed_over = false;  // so the stock chart restarts its first pod as a second master
     bool starts_slowly = false, has_large_data = false, is_idle = false;

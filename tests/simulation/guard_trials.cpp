@@ -176,6 +176,7 @@ bool guard_trials_pass(unsigned long first_seed, unsigned long count, const Envi
     for (unsigned long seed = first_seed; seed < first_seed + count; seed++) {
         std::mt19937 random(seed);
         GuardSetup setup = draw_setup(random);
+        setup.key_count = key_count_of_seed(seed);
         {
             GuardTrial trial(setup, count == 1, environment);
             if (seed % 2 == 0)

@@ -25,7 +25,10 @@ constexpr std::array restart_names{"empty", "from an older file", "with all its 
 class RandomHistory {
   public:
     RandomHistory(unsigned long seed, bool is_printed)
-        : random_(seed), is_printed_(is_printed), model_(pick_platform()) {}
+        : random_(seed), is_printed_(is_printed), model_(pick_platform()) {
+        model_.key_count = key_count_of_seed(seed);
+        model_.initial_keys = initial_keys;
+    }
 
     Model generate() {
         configure();

@@ -3,6 +3,8 @@
 #include "model.h"
 #include "redis/node_view.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 namespace redisctl::simulation {
@@ -19,6 +21,12 @@ int newest_write(const Node& node) {
 
 bool can_read(const Node& node, const Node& peer) {
     return &node == &peer || (!node.is_cut_off() && peer.responds() && peer.accepts(node.password));
+}
+
+const char* stop_of(const Pod& pod) {
+    if (pod.was_replica) return "as-replica";
+    if (pod.has_lost_power) return "power-loss";
+    return pod.has_crashed ? "crash" : "clean";
 }
 
 }  // namespace
@@ -39,6 +47,38 @@ bool Model::does_stop_hook_wait(size_t index) const {
     if (node.follows_since > *pod.deleted_at && now < node.follows_since + rest_of_switch) return true;
     const bool has_fence = nodes.at(selected()).settings.at("min-replicas-to-write") != "0";
     return has_fence && node.link_up && linked_replicas(selected()) == 1;
+}
+
+void Model::begin_start_hook(size_t index) {
+    Node& node = nodes.at(index);
+    node.hook.is_running = node.hook.delays_readiness = true;
+    node.hook.following = master_service;
+    node.hook.previous = node.writes;
+    node.hook.progress_at = node.down_until;
+
+    Pod& pod = release->pods.at(index);
+    const char* stop = node.writes.empty() ? "unknown" : stop_of(pod);
+    pod.log = {fmt::format("redisctl start hook: the server's previous stop: {}", stop),
+               fmt::format("redisctl start hook: loaded {} keys without an expiry", keys_of(node.writes))};
+    if (persistence == Persistence::aof)
+        pod.log.back() += fmt::format(", from an AOF of {} bytes", node.writes.size() * stream_bytes(1).size());
+    else if (node.has_cached_master)
+        pod.log.push_back(
+            fmt::format("Trying a partial resynchronization (request {}:{}).", node.replid, node.offset + 1));
+}
+
+std::string Model::announcement(size_t index) const {
+    constexpr int64_t most_ping_bytes = 177;
+    const Node& node = nodes.at(index);
+    const DataFile& file = node.file;
+    if (!release || !release->pods.at(index).has_hooks || release->has_old_hook || persistence != Persistence::aof)
+        return {};
+    if (node.is_master() || node.has_cached_master || node.is_loading() || file.replid.empty() || file.writes.empty())
+        return {};
+    const int64_t offset = file.offset - file.recent_ping_bytes;
+    const bool is_complete = file.is_of_master && !release->pods.at(index).has_lost_power;
+    return fmt::format("redisctl-position:{0},{1},{2},{3},{4},{5},{0}", file.replid, offset, offset + most_ping_bytes,
+                       file.replid2, file.shared_with_replid2, is_complete ? "complete-files" : "files");
 }
 
 void Model::run_start_hook(size_t index) {
@@ -73,8 +113,12 @@ void Model::run_start_hook(size_t index) {
 
 void Model::finish_start_hook(size_t index) {
     StartHook& hook = nodes.at(index).hook;
-    Writes& saved = release->pods.at(index).saved;
-    if (hook.has_resynced) saved.insert(saved.end(), hook.previous.begin(), hook.previous.end());
+    Pod& pod = release->pods.at(index);
+    if (hook.has_resynced) {
+        pod.saved.append_range(hook.previous);
+        pod.log.emplace_back(
+            "redisctl start hook: the data files that the resync replaced stay in /data/redisctl/saved for three days");
+    }
     hook = {};
 }
 

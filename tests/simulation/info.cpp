@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 namespace redisctl::simulation {
 
 namespace {
@@ -51,7 +53,7 @@ std::string replica_list(const Model& model, size_t index) {
     return lines + fmt::format("connected_slaves:{}\n", listed);
 }
 
-std::string data_fields(const Node& node) {
+std::string data_fields(const Node& node, size_t keys) {
     const Counters& counters = node.counters;
     std::string lines = fmt::format(
         "keyspace_hits:0\nrdb_last_load_keys_loaded:{}\ntotal_net_repl_input_bytes:{}\n"
@@ -60,7 +62,7 @@ std::string data_fields(const Node& node) {
     lines += fmt::format("rdb_changes_since_last_save:{}\n", node.writes.size() - node.file.writes.size());
     lines += fmt::format("rdb_last_save_time:{}\n", unix_seconds(node.started));
     if (counters.writes_run > 0) lines += fmt::format("cmdstat_set:calls={}\n", counters.writes_run);
-    if (!node.writes.empty()) lines += fmt::format("db0:keys={},expires=0\n", node.writes.size());
+    if (!node.writes.empty()) lines += fmt::format("db0:keys={},expires=0\n", keys);
     return lines;
 }
 
@@ -74,6 +76,13 @@ std::string describe_role(const Node& node) {
 }
 
 }  // namespace
+
+size_t Model::keys_of(const Writes& writes) const {
+    if (key_count == KeyCount::growing || writes.size() <= initial_keys) return writes.size();
+    if (key_count == KeyCount::constant) return initial_keys;
+    const size_t deleted = (writes.size() - initial_keys) / 2;
+    return initial_keys - std::min(deleted, initial_keys * 4 / 5);
+}
 
 std::string Model::info(size_t index, const std::string& section) const {
     const Node& node = nodes.at(index);
@@ -90,16 +99,16 @@ std::string Model::info(size_t index, const std::string& section) const {
     if (section == "replication") return lines;
     lines += fmt::format("loading:{:d}\naof_enabled:{:d}\n", node.is_loading(), persistence == Persistence::aof);
     if (persistence == Persistence::aof)
-        lines += fmt::format("aof_current_size:{}\n", node.writes.size() * stream_bytes(1).size());
-    return info(index, "server") + lines + data_fields(node);
+        lines += fmt::format("aof_base_size:0\naof_current_size:{}\n", node.writes.size() * stream_bytes(1).size());
+    return info(index, "server") + lines + data_fields(node, keys_of(node.writes));
 }
 
 std::string Model::describe() const {
     std::string lines;
     for (size_t i = 0; i < nodes.size(); i++) {
         const Node& node = nodes[i];
-        lines += fmt::format("  | {}: {}; {} keys; ID {} at {}", i, describe_role(node), node.writes.size(),
-                             node.replid, node.offset);
+        lines += fmt::format("  | {}: {}; {} writes, {} keys; ID {} at {}", i, describe_role(node), node.writes.size(),
+                             keys_of(node.writes), node.replid, node.offset);
         if (!node.replid2.empty()) lines += fmt::format(", {} until {}", node.replid2, node.shared_with_replid2);
         if (!node.backlog_start) lines += ", no backlog";
         if (node.settings.at("min-replicas-to-write") != "0") lines += "; fenced";

@@ -1,6 +1,7 @@
 #include "model.h"
 
 #include <algorithm>
+#include <ranges>
 #include <tuple>
 #include <utility>
 
@@ -210,10 +211,32 @@ void Model::hang(size_t node, Millis duration) {
 }
 
 // redis src/rdb.c, rdbPopulateSaveInfo.
-void Model::save(size_t index) {
-    Node& node = nodes.at(index);
+DataFile Model::current_file(size_t index) const {
+    constexpr Millis age_of_hook_record{3'000};
+    const Node& node = nodes.at(index);
     const bool has_history = node.is_master() ? node.backlog_start.has_value() : node.has_cached_master;
-    node.file = {node.writes, has_history ? node.replid : "", node.offset};
+    if (!has_history && persistence == Persistence::rdb) return {node.writes, "", node.offset};
+    if (!has_history) {
+        DataFile file = node.file;
+        file.offset += (std::ssize(node.writes) - std::ssize(file.writes)) * std::ssize(stream_bytes(1));
+        file.writes = node.writes;
+        file.is_of_master |= node.is_master();
+        return file;
+    }
+    DataFile file{node.writes, node.replid, node.offset, node.replid2, node.shared_with_replid2, 0, node.is_master()};
+    for (const StreamEntry& entry : node.backlog | std::views::reverse) {
+        if (entry.added_at < node.backlog.back().added_at - age_of_hook_record) break;
+        if (entry.write == replication_ping) file.recent_ping_bytes += std::ssize(stream_bytes(replication_ping));
+    }
+    return file;
+}
+
+void Model::save(size_t index) {
+    nodes.at(index).file = current_file(index);
+}
+
+DataFile Model::snapshot(size_t index) const {
+    return persistence == Persistence::aof ? current_file(index) : nodes.at(index).file;
 }
 
 // With Sentinels, the chart's start script asks them who the master is.
@@ -240,7 +263,7 @@ void Model::restart(size_t index, RestartWith data, Millis downtime) {
     node.started = node.master_since = node.down_until = virtual_now + downtime + start_time;
     node.file = before.file;
     node.writes = node.file.writes;
-    node.counters.keys_loaded = node.writes.size();
+    node.counters.keys_loaded = keys_of(node.writes);
     note_change();
 
     if (persistence == Persistence::aof || node.file.replid.empty()) return;

@@ -25,8 +25,16 @@ enum class Platform : uint8_t { hosts, hosts_with_sentinels, kubernetes, kuberne
 enum class Persistence : uint8_t { rdb, aof };
 enum class RestartWith : uint8_t { nothing, older_file, all_data };
 enum class Writer : uint8_t { on_every_master, on_routed_master, idle };
+// Counters, queues and streams change the data without adding keys.
+enum class KeyCount : uint8_t { growing, constant, falling };
 
-using Writes = std::vector<int>;  // ascending IDs; each write adds one key
+// Each range of 100,000 seeds has the next KeyCount. From the second on, volumes are also lost and restored.
+inline constexpr unsigned long seeds_per_workload = 100'000;
+inline KeyCount key_count_of_seed(unsigned long seed) {
+    return static_cast<KeyCount>(seed / seeds_per_workload % 3);
+}
+
+using Writes = std::vector<int>;  // ascending IDs
 
 inline constexpr int replication_ping = 0;  // in place of a write's ID
 
@@ -41,8 +49,12 @@ std::string stream_bytes(int write);
 
 struct DataFile {
     Writes writes;
-    std::string replid;  // empty if the file has no replication history
+    std::string replid;  // empty if the file has no replication history; only a start hook knows that of an AOF
     int64_t offset = 0;
+    std::string replid2 = {};
+    int64_t shared_with_replid2 = 0;
+    int64_t recent_ping_bytes = 0;  // since the start hook last recorded the offset
+    bool is_of_master = false;
 };
 
 // Since the start of the process.
@@ -128,12 +140,13 @@ struct Pod {
     TimePoint cut_since{};
     bool has_crashed = false, has_lost_power = false, was_replica = false;  // at its last stop
     Writes saved = {};                                                      // by its start hook
+    std::vector<std::string> log = {};                                      // of its last start
 };
 
 // One StatefulSet with volumes, as in sb-helm-charts.
 struct Release {
     bool is_hardened = false;  // in the deployed values
-    bool has_guard = false;
+    bool has_guard = false, is_scaled_to_zero = false;
     bool has_old_hook = false;  // version 3, which takes a connected replica for a current one
     int revision = 0, password = 0;
     Millis attach_time{0}, load_time{0};
@@ -164,6 +177,7 @@ class Model {
     void hang(size_t node, Millis duration);
     void write(size_t index, size_t count);
     void save(size_t index);
+    DataFile snapshot(size_t index) const;  // of its volume
     void restart(size_t index, RestartWith data, Millis downtime);
     void promote_by_hand(size_t node);
     void force_sentinel_failover();
@@ -174,6 +188,8 @@ class Model {
     void crash(size_t index, Millis downtime);
     // The machine is back after a power loss. Its AOF lacks the `unsynced` writes.
     void boot(size_t index, const Writes& unsynced);
+    // The pod must be stopped. An empty file stands for a new volume.
+    void replace_volume(size_t index, DataFile file);
     void stop_api_server(Millis duration);
     void patch_service(const std::string& name, const std::string& pod);
     bool is_ready(size_t index) const;
@@ -201,6 +217,10 @@ class Model {
     // info.cpp
     std::string info(size_t index, const std::string& section) const;
     std::string describe() const;
+    size_t keys_of(const Writes& writes) const;
+
+    // hooks.cpp: the name of the start hook's connection; empty if it has none.
+    std::string announcement(size_t index) const;
 
     bool in_kubernetes() const;
     bool is_sentinel_down(size_t index) const { return in_kubernetes() && nodes.at(index).is_down(); }
@@ -213,6 +233,8 @@ class Model {
     Platform platform;
     Persistence persistence = Persistence::aof;
     Writer writer = Writer::on_every_master;
+    KeyCount key_count = KeyCount::growing;
+    size_t initial_keys = 0;  // up to these, every write adds a key
     Millis full_resync_time{2'000};
     Millis slow_save_time{0};  // added to that, for redisctl's own copy of a dataset
     bool is_store_silent = false;
@@ -253,6 +275,7 @@ class Model {
     static void feed_stream(Node& node, int id);
     bool has_writer(size_t index) const;
     void ping_replicas(size_t index);
+    DataFile current_file(size_t index) const;
     std::string start_role(size_t index) const;
     void continue_failover(Node& node);
     void check_writers();
@@ -271,6 +294,7 @@ class Model {
     bool does_stop_hook_wait(size_t index) const;
     void run_start_hook(size_t index);
     Peers read_peers(size_t index) const;
+    void begin_start_hook(size_t index);
     void become_master(size_t index);
     void finish_start_hook(size_t index);
 

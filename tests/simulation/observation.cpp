@@ -167,7 +167,10 @@ InstanceState observe_model(SimulatedClient& client) {
     for (NodeState& node : state.nodes) {
         const changes::Answer answer =
             node.not_running ? fail(*node.not_running) : client.answer({node.name, requests});
-        read_node(model.nodes.at(node_at(node.name).value()), answer, node);
+        const size_t index = node_at(node.name).value();
+        read_node(model.nodes.at(index), answer, node);
+        if (std::string name = model.announcement(index); !name.empty() && node.view)
+            node.clients.emplace().emplace_back().name = std::move(name);
     }
     for (SentinelState& sentinel : state.sentinels)
         sentinel.view =

@@ -43,9 +43,26 @@ void Model::boot(size_t index, const Writes& unsynced) {
     constexpr Millis boot_time{3'000};
     Node& node = nodes.at(index);
     if (node.is_down()) return;
-    std::erase_if(node.writes, [&](int write) { return std::ranges::binary_search(unsynced, write); });
-    crash(index, boot_time);
-    release->pods.at(index).has_lost_power = true;
+    const size_t erased =
+        std::erase_if(node.writes, [&](int write) { return std::ranges::binary_search(unsynced, write); });
+    node.offset -= static_cast<int64_t>(erased * stream_bytes(1).size());
+    if (persistence == Persistence::aof) save(index);
+    Pod& pod = release->pods.at(index);
+    pod.has_crashed = pod.has_lost_power = true;
+    pod.was_replica = false;
+    start_server(index, boot_time);
+}
+
+// A snapshot of a running pod looks like a power loss.
+void Model::replace_volume(size_t index, DataFile file) {
+    Node& node = nodes.at(index);
+    node.writes = file.writes;
+    node.file = std::move(file);
+    node.hook.source_run_id.clear();
+    Pod& pod = release->pods.at(index);
+    pod.has_crashed = pod.has_lost_power = true;
+    pod.was_replica = false;
+    pod.saved.clear();
 }
 
 void Model::stop_api_server(Millis duration) {
@@ -76,11 +93,8 @@ void Model::start_server(size_t index, Millis downtime) {
         node.settings = Node().settings;
         return;
     }
-    node.hook.is_running = node.hook.delays_readiness = true;
-    node.hook.following = master_service;
     node.hook.source_run_id = source_on_volume;
-    node.hook.previous = node.writes;
-    node.hook.progress_at = node.down_until;
+    begin_start_hook(index);
 }
 
 void Model::stop_pod(size_t index) {
@@ -141,7 +155,7 @@ void Model::run_release(Millis tick) {
         if (nodes[i].is_cut_off() && now >= pod.cut_since + evicted_after) terminate(i);
         const bool is_due = pod.deleted_at && now >= *pod.deleted_at + shortest_termination;
         if (has_kubelet && is_due && !does_stop_hook_wait(i)) stop_pod(i);
-        if (has_kubelet && pod.is_missing && are_lower_ordinals_ready) {
+        if (has_kubelet && pod.is_missing && !release->is_scaled_to_zero && are_lower_ordinals_ready) {
             pod.is_missing = false;
             pod.revision = release->revision;
             pod.has_hooks = release->is_hardened;
@@ -153,6 +167,9 @@ void Model::run_release(Millis tick) {
         if (pod.revision != release->revision) highest_outdated = i;
     }
     if (are_lower_ordinals_ready && highest_outdated) terminate(*highest_outdated);
+    size_t remaining = nodes.size();
+    while (remaining > 0 && release->pods[remaining - 1].is_missing) remaining--;
+    if (release->is_scaled_to_zero && remaining > 0) terminate(remaining - 1);
 }
 
 }  // namespace redisctl::simulation

@@ -140,7 +140,7 @@ void Model::finish_full_resync(Node& node, const Node& source) {
     node.backlog.clear();
     node.backlog_start.reset();
     node.file = {node.writes, node.replid, node.offset};
-    node.counters.keys_loaded = node.writes.size();
+    node.counters.keys_loaded = keys_of(node.writes);
     node.counters.bytes_replicated += empty_rdb_size + std::ssize(node.writes);
     disconnect_replicas_of(node);
     establish_link(node);

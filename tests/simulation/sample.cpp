@@ -27,6 +27,11 @@ bool guard_sample_passes(const Environment& environment) {
     const unsigned long window = random() % windows;
     bool passed = guard_trials_pass(1 + window * guard_seeds / windows, guard_seeds / windows, environment);
     passed = twin_trials_pass(1 + window * twin_seeds / windows, twin_seeds / windows, environment) && passed;
+    constexpr unsigned long later_guard_seeds = 300 / windows, later_twin_seeds = 200 / windows;
+    for (const unsigned long first : {seeds_per_workload, 2 * seeds_per_workload, 3 * seeds_per_workload}) {
+        passed = guard_trials_pass(first + window * later_guard_seeds, later_guard_seeds, environment) && passed;
+        passed = twin_trials_pass(first + window * later_twin_seeds, later_twin_seeds, environment) && passed;
+    }
     passed = stuck_saves_pass(environment) && passed;
     for (const GuardSetup& setup : main_setups())
         passed = guard_pairs_pass(setup.name, pair_stride, random(), environment) && passed;

@@ -47,6 +47,15 @@ void add_adverse_conditions(TwinScenario& scenario, std::mt19937& random) {
     }
 }
 
+// A replaced machine is first cut off, and then returns without its disk.
+void add_volume_faults(TwinScenario& scenario, std::mt19937& random) {
+    constexpr std::array<std::string_view, 3> kinds{"lose-volume", "restore-volume", "replace-machine"};
+    for (Event& event : scenario.events) {
+        if (random() % 2 == 0) continue;
+        event = {.kind = kinds.at(random() % kinds.size()), .second_fault = {}, .length = event.length};
+    }
+}
+
 }  // namespace
 
 bool Event::is_planned() const {
@@ -73,6 +82,8 @@ TwinScenario draw_scenario(unsigned long seed) {
         if (random() % 4 != 0) event.second_fault = one_of(second_faults);
     }
     if (random() % 2 == 0) add_adverse_conditions(scenario, random);
+    scenario.key_count = key_count_of_seed(seed);
+    if (seed >= seeds_per_workload) add_volume_faults(scenario, random);
     return scenario;
 }
 
@@ -83,6 +94,8 @@ Model installed_model(const TwinScenario& scenario, bool is_guarded) {
     model.persistence = scenario.persistence;
     model.writer = Writer::on_routed_master;
     model.forbids_two_writers = true;
+    model.key_count = scenario.key_count;
+    if (model.key_count != KeyCount::growing) model.initial_keys = 200;
     if (scenario.has_large_data) model.full_resync_time = Millis(15'000);
     if (is_guarded && model.nodes.size() > 2) {
         model.configured = {
@@ -94,6 +107,7 @@ Model installed_model(const TwinScenario& scenario, bool is_guarded) {
                    .has_old_hook = scenario.has_old_hook,
                    .attach_time = scenario.attach_time,
                    .load_time = Millis(scenario.has_large_data ? 8'000 : 0)});
+    model.write(0, model.initial_keys);
     for (size_t i = 0; i < model.nodes.size(); i++) {
         model.save(i);
         model.delays[i] = scenario.ordinary_lag;

@@ -17,7 +17,9 @@ struct Event {
     bool drops_page_cache = false;  // of a machine that loses power
 
     // "power-loss" hits all workers.
-    bool hits_worker() const { return kind == "power-off" || kind == "partition"; }
+    bool hits_worker() const { return kind == "power-off" || kind == "partition" || kind == "replace-machine"; }
+    // While the release is scaled to zero, and on the pod that the Services lead to.
+    bool replaces_volume() const { return kind == "lose-volume" || kind == "restore-volume"; }
     bool is_deployment() const { return kind == "upgrade" || kind == "helm-password" || kind == "forget-values"; }
     bool is_planned() const;
 };
@@ -25,6 +27,7 @@ struct Event {
 struct TwinScenario {
     std::vector<size_t> workers;
     Persistence persistence = Persistence::aof;
+    KeyCount key_count = KeyCount::growing;
     Millis attach_time{0};
     Millis ordinary_lag{0};  // of a steady, heavy load
     bool has_large_data = false, has_old_hook = false;

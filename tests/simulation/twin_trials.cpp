@@ -48,6 +48,7 @@ class ReleaseTrial {
         const int first_new = model_.ledger.written_at.empty() ? 0 : model_.ledger.written_at.rbegin()->first + 1;
         crashes_ = 0;
         restarted_with_.clear();
+        on_other_volumes_.clear();
         if (event.lagging_replicas > 0) build_up_lag(event.lagging_replicas);
         const bool must_replace_in_time = is_replaceable_dead_machine(event);
         model_.ledger.downtime = Millis(0);
@@ -105,7 +106,24 @@ class ReleaseTrial {
                has_current_replica && event.length > longest_failover;
     }
 
+    void replace_volume(const Event& event) {
+        std::vector<DataFile> snapshots(model_.nodes.size());
+        for (size_t i = 0; i < snapshots.size() && event.kind == "restore-volume"; i++)
+            snapshots[i] = model_.snapshot(i);
+        for (const Deadline end = Deadline::after(event.length); !end.passed();) step();
+        model_.release->is_scaled_to_zero = true;
+        while (!std::ranges::all_of(model_.release->pods, &Pod::is_missing)) step();
+        const size_t selected = model_.selected();
+        const Writes erased = model_.nodes.at(selected).writes;
+        model_.replace_volume(selected, snapshots.at(selected));
+        for (const Node& node : model_.nodes) on_other_volumes_.insert_range(node.file.writes);
+        for (const int write : erased)
+            if (!on_other_volumes_.contains(write)) erased_.insert(write);
+        model_.release->is_scaled_to_zero = false;
+    }
+
     void begin(const Event& event) {
+        if (event.replaces_volume()) return replace_volume(event);
         const size_t target = (model_.selected() + event.distance) % model_.nodes.size();
         std::vector<size_t> spared;
         for (size_t i = 0; i < model_.nodes.size(); i++) {
@@ -165,6 +183,14 @@ class ReleaseTrial {
         model_.release->pods.at(node).cut_since = now;
         note_failure(node, event.length);
         if (event.kind == "partition") return;
+        if (event.kind == "replace-machine") {
+            model_.later.emplace(now + event.length, [=, this](Model& then) {
+                erased_.insert_range(then.nodes.at(node).writes);
+                then.replace_volume(node, {});
+                then.boot(node, {});
+            });
+            return;
+        }
 
         Writes unsynced;
         for (const auto& [write, time] : model_.ledger.written_at)
@@ -219,18 +245,33 @@ class ReleaseTrial {
         // A deleted pod can stay away for longer than --failover-after.
         if (event.second_fault != "delete-master" && std::ranges::any_of(lost, was_in_its_files))
             violations().insert("a master that restarted with its data lost it");
+        if (std::ranges::any_of(lost, [&](int write) { return on_other_volumes_.contains(write); }))
+            violations().insert("an older volume has won");
     }
 
     // The writes after the guard's last poll can vanish with the master's memory, so no warning can count them.
     void check_report(const Writes& lost) {
-        const auto [has_warning, has_verdict] = guard_->take_loss_reports();
+        const auto [has_warning, has_note, saved_files] = guard_->take_loss_reports();
         if (lost.empty() && has_warning) violations().insert("an event that lost nothing was reported as a loss");
-        const auto is_recent = [&](int write) { return is_tail(write) || unsynced_.contains(write); };
-        const bool is_reported = has_warning || (has_verdict && std::ranges::all_of(lost, is_recent));
+        const auto is_recent = [&](int write) {
+            return is_tail(write) || unsynced_.contains(write) || erased_.contains(write);
+        };
+        // An RDB can have no history in common with what the guard saw. Only missing keys then prove a loss.
+        const bool may_be_unprovable = model_.persistence == Persistence::rdb && model_.key_count != KeyCount::growing;
+        const bool is_reported =
+            has_warning || (has_note && (may_be_unprovable || std::ranges::all_of(lost, is_recent)));
         if (!lost.empty() && !is_reported) violations().insert("a loss was not reported");
+
+        const auto is_in_file = [&](int write) {
+            const auto has_it = [&](const Pod& pod) { return std::ranges::contains(pod.saved, write); };
+            return model_.release->is_hardened && std::ranges::any_of(model_.release->pods, has_it);
+        };
+        if (saved_files.empty() && std::ranges::any_of(lost, is_in_file))
+            violations().insert("the file with the lost writes was not offered");
     }
 
     bool is_tail(int write) const {
+        if (!model_.ledger.written_at.contains(write)) return false;  // it is from before the installation
         return std::ranges::any_of(failures_, [&](const Failure& failure) {
             if (!std::ranges::binary_search(model_.acknowledged.at(failure.node), write)) return false;
             const TimePoint time = model_.ledger.written_at.at(write);
@@ -249,7 +290,7 @@ class ReleaseTrial {
                 model_.violations.insert("a replicated write survives only in a file");
             // Without an AOF, a crash erases the writes that no running node has.
             const bool is_erased = model_.persistence == Persistence::aof ? unsynced_.contains(write) : crashes_ > 0;
-            if (is_in_file || !is_erased || !guard_) count++;
+            if (is_in_file || !(is_erased || erased_.contains(write)) || !guard_) count++;
         }
         return count;
     }
@@ -265,18 +306,20 @@ class ReleaseTrial {
     std::optional<SimulatedGuard> guard_;
     std::vector<Failure> failures_;
     std::set<int> unsynced_;                      // a power loss has erased these writes from an AOF
+    std::set<int> erased_;                        // with a volume
     TimePoint answered_at_ = SteadyClock::now();  // the selected node
     std::map<size_t, int> restarts_of_;
     bool was_quiet_ = false;
     // In the current event.
     size_t crashes_ = 0;
-    Writes restarted_with_;  // of a master that has crashed with a complete AOF
+    Writes restarted_with_;           // of a master that has crashed with a complete AOF
+    std::set<int> on_other_volumes_;  // than the one that was replaced
 };
 
 // A second fault can hit the new master, where it hits a replica of the twin. A machine can return just as it is
 // replaced, and after a power loss the start hook waits for the data that the twin gives up.
 bool may_outlast_twin(const Event& event) {
-    return !event.second_fault.empty() || event.kind == "partition" || event.kind.starts_with("power-");
+    return !event.second_fault.empty() || event.hits_worker() || event.kind == "power-loss" || event.replaces_volume();
 }
 
 struct Comparison {
@@ -308,7 +351,9 @@ bool twin_trials_pass(unsigned long first_seed, unsigned long count, const Envir
             Comparison& sum = comparisons[fmt::format("{} {}", event.kind, event.second_fault)];
             sum.events++;
             const bool is_longer = outcome.downtime > of_twin[i].downtime + downtime_tolerance;
-            if (is_longer && !may_outlast_twin(event))
+            // Soon after an API outage, the guard leaves a crashed master to its start hook.
+            const bool follows_api_outage = i > 0 && scenario.events[i - 1].second_fault == "api-outage";
+            if (is_longer && !may_outlast_twin(event) && !follows_api_outage)
                 guarded.violations().insert("a single fault on working machines cost more downtime than the twin's");
             sum.longer += is_longer ? 1 : 0;
             sum.guarded += outcome.downtime;
