@@ -1,6 +1,7 @@
 """The start hook orders AOFs by their positions, and keeps replaced files while there is room."""
 import os
 import shutil
+import signal
 import subprocess
 import time
 
@@ -100,6 +101,15 @@ class Positions(Hooked):
         self.master.stop()
         self.release.wait_until_settled(self.master.run())
         self.check_no_copy_was_needed()
+
+    def test_a_replica_wins_over_a_short_aof_whose_history_was_not_recorded(self):
+        self.master.shut_down()
+        self.master.run().wait_for_log("promoted this pod")
+        self.release.wait_until_settled(self.master)
+        os.killpg(self.master.hook.pid, signal.SIGSTOP)
+        (self.master.folder / "redisctl" / "position").unlink()
+        keys = self.crash_with_older_files()
+        self.check_master(self.master.run(), keys)
 
     def test_the_position_of_version_4_is_read(self):
         for replica in self.first, self.second:

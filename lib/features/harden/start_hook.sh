@@ -329,6 +329,7 @@ describe_loaded_data() {
   log "loaded $lasting_keys keys without an expiry, from an AOF of $aof_size bytes"
   announcement=none
   ! find_loaded_position || announcement=$(echo "$loaded_position $loaded_histories" | tr ' ' ,)
+  log "the position of its data: ${loaded_position:-unknown}"
   # shellcheck disable=SC2086
   "$cli" -h "$host" -p "$port" $cli_flags $cli_options -r -1 -i 1 \
     client setname "redisctl-position:$announcement" &
@@ -364,7 +365,10 @@ has_outlived_best() {
   case $aof:$best_stop in
     1:unknown) return 1 ;; # no hook has run before, as in the first rollout
     1:as-replica | 1:power-loss) tolerance=-5 ;;
-    1:clean | 1:crash) tolerance=2 ;;
+    1:clean) tolerance=2 ;;
+    # The server has crashed before this hook could record its new history. Keys
+    # that only its replica has are then a sign that the AOF is incomplete.
+    1:crash) tolerance=$((keys > best_keys ? -5 : 2)) ;;
     *) tolerance=0 ;;
   esac
   [ $((now - idle)) -gt $((best_changed_at + tolerance)) ]
