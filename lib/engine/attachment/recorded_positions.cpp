@@ -68,7 +68,7 @@ redis::Position position_of_loaded_aof(const model::GuardRecord& record, const N
     redis::Position own = model::position_of(node);
     const auto entry = record.nodes.find(node.name);
     if (entry == record.nodes.end() || !entry->second.aof || entry->second.aof->run_id == node.view->run_id) return own;
-    const redis::Position recorded = position_of_aof(record, entry->second, node);
+    redis::Position recorded = position_of_aof(record, entry->second, node);
     if (own.is_empty && recorded.source != EvidenceSource::complete_files) return own;
     if (!own.is_of_files()) return recorded;
     // The hook's record is on the volume, so it also holds for a restored one. The guard's is more recent.
