@@ -81,3 +81,13 @@ class OwnPasswords(Migrating):
     def test_the_hint_names_the_flag_of_the_new_instance(self):
         answer = self.start("migrate status", *self.places(self.servers), *self.logins[:2]).finish()
         self.assertIn("--to-password-file FILE", answer.said)
+
+
+class NoPassword(Migrating):
+    def test_the_hint_keeps_the_old_password_from_a_new_instance_that_needs_none(self):
+        (file := self.state / "password").write_text(OLD_PASSWORD)
+        servers = tuple(self.enterContext(Server(BACKLOG, password=each)) for each in (OLD_PASSWORD, None))
+        arguments = [*self.places(servers), "--password-file", file, "--dry-run"]
+        self.assertIn("--to-password-file /dev/null", self.start("migrate start", *arguments).finish().said)
+        answer = self.start("migrate start", *arguments, "--to-password-file", "/dev/null").finish()
+        self.assertEqual(answer.code, 0, answer)

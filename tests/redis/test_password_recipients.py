@@ -43,7 +43,7 @@ class CertificateFlags(WithPassword):
             with self.subTest(flags[0]), Speaker(b"+OK\r\n") as peer:
                 answer = self.ask("ping", "--host", peer.address, *self.login, *flags, "--json", code=4)
                 self.assertTrue(peer.heard.startswith(b"\x16\x03"), peer.heard)
-                self.assertIn("remove --cacert", said(self.error(answer)))
+                self.assertEqual(said(self.error(answer)).count("remove --cacert"), 1)
 
     def test_a_named_system_needs_no_tls_key(self):
         server = self.enterContext(Server(password=PASSWORD, tls=self.authority))

@@ -226,16 +226,19 @@ void ask_views(Context& context, std::vector<fleet::Instance>& instances, std::v
     }
     std::vector<fleet::Outcome> outcomes = ask_around_kubelets(context, called, calls);
     size_t next = 0;
+    // The fleet has explained the calls that failed. A refusal inside a reply is only found here.
     for (size_t i = 0; i < instances.size(); i++) {
         while (views[i].nodes.size() < instances[i].nodes.size()) {
             const fleet::Node& node = instances[i].nodes[views[i].nodes.size()];
+            const bool has_replied = outcomes[next].replies.has_value();
             auto& view = views[i].nodes.emplace_back(node_view(std::move(outcomes[next++]), node));
-            if (!view) context.explain_rejection(node, view.error());
+            if (!view && has_replied) context.explain_rejection(node, view.error());
         }
         while (views[i].sentinels.size() < instances[i].sentinels.size()) {
             const fleet::Node& sentinel = instances[i].sentinels[views[i].sentinels.size()];
+            const bool has_replied = outcomes[next].replies.has_value();
             auto& view = views[i].sentinels.emplace_back(sentinel_view(outcomes[next++], expected));
-            if (!view) context.explain_rejection(sentinel, view.error());
+            if (!view && has_replied) context.explain_rejection(sentinel, view.error());
         }
     }
 }

@@ -29,8 +29,10 @@ void explain_wrong_password(const Node& node, const GivenLogin& flags, Error& er
     error.hint = fmt::format("remove the whitespace before or after the password in {}", flags.password_file);
 }
 
-std::string hint_for_second_instance(const Node& node, const GivenLogin& flags) {
+std::string hint_for_second_instance(const Node& node, const GivenLogin& flags, const Error& error) {
     const std::string prefix = node.kind == NodeKind::sentinel ? "--to-sentinel-" : "--to-";
+    if (error.reason == reasons::no_password_set)
+        return "the new instance needs no password: " + Hint::again(prefix + "password-file", "/dev/null");
     if (flags.other) return fmt::format("check {0}user, and the password of {0}password-file", prefix);
     return "give the new instance's password: " + Hint::again(prefix + "password-file", "FILE");
 }
@@ -39,11 +41,10 @@ std::string hint_for_second_instance(const Node& node, const GivenLogin& flags) 
 
 void Keyring::explain_rejection(const Node& node, Error& error) const {
     if (tls_.is_implied && !node.tls.enabled && may_be_plain_port(error)) {
-        constexpr std::string_view advice =
+        if (!error.hint.empty()) error.hint += '\n';
+        error.hint +=
             "a certificate flag turns on TLS; for a server without TLS, remove --cacert, --cert, --key, "
             "--sni and --insecure, also from config.yaml";
-        // The error of a connection is explained again for each call that it fails.
-        if (!error.hint.contains(advice)) error.hint += fmt::format("{}{}", error.hint.empty() ? "" : "\n", advice);
         return;
     }
     const GivenLogin& flags = given(node);
@@ -51,10 +52,9 @@ void Keyring::explain_rejection(const Node& node, Error& error) const {
     if (hosts_.is_of_second(node)) {
         const bool is_secret_denied = error.code == ErrorCode::forbidden && flags.password && !uses_other(node) &&
                                       !node.pod.empty() && !offered_.contains(node_key(node));
-        if (is_refused) error.hint = hint_for_second_instance(node, flags);
-        if (error.reason == reasons::no_password_set)
-            error.hint = "the new instance needs none: " + Hint::again("--to-password-file", "/dev/null");
-        if (is_secret_denied) error.hint += "\nor " + hint_for_second_instance(node, flags);
+        if (is_refused || error.reason == reasons::no_password_set)
+            error.hint = hint_for_second_instance(node, flags, error);
+        if (is_secret_denied) error.hint += "\nor " + hint_for_second_instance(node, flags, error);
         return;
     }
     if (is_refused && !flags.withheld_from.empty() && error.reason == "NOAUTH")
