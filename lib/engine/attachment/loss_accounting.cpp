@@ -131,7 +131,7 @@ void account_for_files(model::GuardRecord& record, const std::string& node, cons
     if (loaded.stop != stop_in_unread_log) entry.succession.reset();
     std::optional<int64_t> ahead = loaded.bytes_ahead;
     if (loaded.aof_size && succession.aof_size) ahead = *loaded.aof_size - *succession.aof_size;
-    // A master that has kept its role with its own files ends where it has begun again.
+    // A master that restarted from its own files and kept its role has everything in those files.
     const bool is_own_successor = node == record.master && entry.has_older_copy;
     if (is_own_successor) ahead = 0;
     if (!ahead) return;

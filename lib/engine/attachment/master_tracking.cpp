@@ -218,7 +218,8 @@ void record_nodes(GuardRecord& record, const InstanceState& state, WallTime now)
     });
 }
 
-// A poll can come between a crash and the kubelet's report. No machine reboots within that time.
+// A poll between a crash and the kubelet's report takes the master for cut off. A process that is known to have ended
+// this soon has only crashed, because a reboot takes longer.
 void record_crash(GuardRecord& record, const InstanceState& state, WallTime now) {
     constexpr std::chrono::seconds shortest_reboot{10};
     const NodeState* node = state.node(record.master);
@@ -399,7 +400,7 @@ model::DataRanking rank_with_record(const InstanceState& state, const GuardRecor
     });
     if (!newer.empty()) holders = newer;
     std::erase_if(holders, [&](const NodeState* node) { return is_outdated_by_record(record, state, *node); });
-    // A gap only says that a node may lack what the master had, and the master's files are older still.
+    // These nodes may lack some of the master's writes, but the files that it has reloaded lack more.
     if (holders.empty()) holders = newer;
     model::RankingEvidence evidence = recorded_evidence(state, record);
     evidence.longest_link_age = outage + timing::restart_link_margin;
@@ -426,8 +427,7 @@ const NodeState* replica_with_lost_data(const InstanceState& state, const GuardR
         if (has_more) holders.push_back(&node);
     }
     if (holders.empty()) return nullptr;
-    const model::DataRanking ranking = model::rank_data(attached, holders, recorded_evidence(state, record));
-    return state.node(ranking.best.empty() ? ranking.choices.front() : ranking.best.front());
+    return state.node(model::rank_data(attached, holders, recorded_evidence(state, record)).first_choice());
 }
 
 bool is_start_hook_at_work(const InstanceState& state, const GuardRecord& record) {

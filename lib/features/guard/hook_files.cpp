@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
-#include <utility>
 
 namespace redisctl::guard {
 
@@ -77,8 +76,10 @@ std::map<std::string, std::string> HookFiles::find(GuardIo& io, const InstanceSt
         if (node == master && may_have_lost_last_writes(*master, outcome))
             account_for_lost_files(record, name, model::LostWrites::Verdict::unconfirmed);
         if (entry.has_older_copy) outcome.directory.clear();
-        if (outcome.is_deleted && !std::exchange(outcome.directory, "").empty())
+        if (outcome.is_deleted && !outcome.directory.empty()) {
             account_for_lost_files(record, name, model::LostWrites::Verdict::lost);
+            outcome.directory.clear();
+        }
         found[name] = outcome.directory.empty() ? "" : rules::restorable_path(*node, *hook, outcome.directory);
     }
     return found;

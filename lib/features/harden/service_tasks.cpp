@@ -95,8 +95,7 @@ Result<std::string> pod_to_select(const InstanceState& state, const std::string&
     if (ranking.confidence == model::Confidence::proven) return state.node(ranking.best.front())->pod;
     // The pod's hook compares the data again before it promotes it, and the others keep the files that it replaces.
     const auto has_waiting_hook = [](const NodeState* node) { return model::announced_position(*node).has_value(); };
-    if (!nodes.empty() && std::ranges::all_of(nodes, has_waiting_hook))
-        return state.node(ranking.best.empty() ? ranking.choices.front() : ranking.best.front())->pod;
+    if (!nodes.empty() && std::ranges::all_of(nodes, has_waiting_hook)) return state.node(ranking.first_choice())->pod;
     // Anything else needs `heal`, which saves the other nodes' data first.
     return fail(no_pod_to_select(state, "the nodes have different data", Hint("heal")));
 }

@@ -133,7 +133,7 @@ redis::Position DataComparison::position(const NodeState& node) const {
     return known != evidence_.positions.end() ? known->second : position_of(node);
 }
 
-// Where an offset is only a bound.
+// Applies if a node has loaded an AOF, whose offset is only known within bounds.
 bool DataComparison::is_further(const NodeState& one, const NodeState& other) const {
     const redis::Position own = position(one), theirs = position(other);
     if (!own.is_of_files() && !theirs.is_of_files()) return false;

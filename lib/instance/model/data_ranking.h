@@ -39,6 +39,8 @@ struct DataRanking {
     std::vector<std::string> choices = {};  // without confidence: one node for each dataset that may be the best
 
     bool is_best(const std::string& node) const;
+    // A best node, or else one that may be the best. At least one node must have been ranked.
+    const std::string& first_choice() const { return best.empty() ? choices.front() : best.front(); }
 };
 
 using RankedNodes = std::vector<const NodeState*>;

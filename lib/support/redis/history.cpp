@@ -147,7 +147,7 @@ bool is_further(const Position& challenger, const Position& incumbent) {
     if (difference.relation == Relation::contains) return false;
     if (difference.relation == Relation::is_contained) return true;
     if (difference.replid.empty() || difference.replid != incumbent.replid) return false;
-    constexpr int64_t hour_of_pings = 50'400;
+    constexpr int64_t hour_of_pings = 50'400;  // one per second, as with a self-fence
     const int64_t ahead = challenger.at_least - difference.shared;
     return ahead > hour_of_pings || (ahead > 0 && !may_differ_only_by_pings(challenger, incumbent, ahead));
 }
