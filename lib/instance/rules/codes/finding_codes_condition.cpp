@@ -41,8 +41,9 @@ std::vector<FindingCode> condition_finding_codes() {
          {"redisctl upgrade run --image IMAGE", "redisctl upgrade rollback"}},
         {"WRITES_LOST",
          warning,
-         "the master lacks writes that it or a previous master had acknowledged: a guard has found that, or a restart "
-         "has undone a failover. An amount is a lower bound. Once recorded, it is reported for three days",
+         "the master lacks writes that it or a previous master had acknowledged: a guard has found that, a restart "
+         "has undone a failover, or a start hook has deleted a replaced master's files for lack of space. An amount is "
+         "a lower bound. Once recorded, it is reported for three days",
          "restore what `WRITES_SAVED` offers, or a backup, and remove the annotation",
          {"kubectl annotate service SERVICE redisctl.io/lost-writes-"}},
         {"LAST_WRITES_UNKNOWN",
